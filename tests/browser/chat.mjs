@@ -17,7 +17,7 @@ async function submit(page, name, value) {
   await page.press(`[name=${name}]`, 'Enter');
 }
 
-/// Comes by a link on another site, logs in, and enters a room.
+/// Follows a link from another site, logs in, and enters a chat room.
 async function enter(user, address) {
   const page = await browser.newPage();
   await page.setContent(`<a href="${address}">chat</a>`);
@@ -30,7 +30,8 @@ async function enter(user, address) {
   return { user, page };
 }
 
-/// Checks that each visitor of a room hears all, after *ends* proper ends of its streams.
+/// Checks that every visitor in a chat room receives every message, once each visitor's WebSocket has been closed
+/// cleanly *ends* times.
 async function talk(room, line, ends) {
   for (const { page } of room) {
     await page.waitForFunction((n) => window.state?.closes.length >= n && window.state.streams > n
@@ -44,7 +45,7 @@ async function talk(room, line, ends) {
   }
 }
 
-/// By its host, and by its prefix.
+/// Enters a service twice: by its host name, and by its path prefix.
 const enterBoth = async (service) => [await enter('ann', `http://${service}.localhost:${port}/`),
   await enter('bob', `http://127.0.0.1:${port}/s/${service}/`)];
 

@@ -1,15 +1,15 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A process service with a login, a form and a chat. It keeps nothing, so its
-// sessions survive it. MODULES is the folder where npm has installed ws.
+// A process service with a login, a form and a chat. It is stateless, so sessions survive its restarts. MODULES is the
+// folder where npm has installed ws.
 import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { text } from 'node:stream/consumers';
 
 const { Server } = createRequire(`${process.env.MODULES}/`)('ws');
 
-/// Runs in the page: connects, and reconnects after each end.
+/// Runs in the page: opens the WebSocket, and reconnects whenever it closes.
 function chat(prefix) {
   const state = window.state = { lines: [], closes: [], streams: 0 };
   const connect = () => {

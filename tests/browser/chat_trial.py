@@ -30,5 +30,5 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary")
     parser.add_argument("modules", type=lambda x: str(pathlib.Path(x).resolve()))
-    given = parser.parse_args()
-    sys.exit(visit(given.binary, lambda site: run(site, given.modules)))
+    args = parser.parse_args()
+    sys.exit(visit(args.binary, lambda site: run(site, args.modules)))

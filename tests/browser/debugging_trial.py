@@ -26,7 +26,7 @@ CLIENT = ["ip", "netns", "exec", "client"]
 
 
 def add_host(name, number):
-    """Adds a host that reaches only the managers."""
+    """Adds a network namespace that can reach only the managers."""
     ip(f"netns add {name}", f"link add {name} type veth peer name eth0 netns {name}",
        f"addr add 10.8.{number}.1/24 dev {name}", f"link set {name} up")
     subprocess.run(["ip", "-n", name, "-batch", "-"], text=True, check=True, input=(
@@ -35,6 +35,8 @@ def add_host(name, number):
 
 
 class Laptop:
+    """Runs commands in the client's network namespace, as the user ana."""
+
     def __init__(self, cluster):
         self.cluster = cluster
         self.environment = {**cluster.environment("ana"), "MODULES": os.path.abspath(sys.argv[2])}
@@ -43,14 +45,14 @@ class Laptop:
         return subprocess.run([*CLIENT, *map(str, words)], env=self.environment, cwd=self.cluster.folder, check=True,
                               stdout=subprocess.PIPE, text=True, timeout=120).stdout
 
-    def ask(self, *words):
+    def coppice(self, *words):
         return self.run(self.cluster.binary, *words)
 
     def tmux(self, *words):
         return self.run("tmux", "-S", self.cluster.folder / "tmux", *words)
 
     def type(self, keys, answer):
-        """Returns the first group of the answer."""
+        """Types a line, waits until the screen matches the regex *answer*, and returns the regex's first group."""
         self.tmux("send-keys", keys, "Enter")
         return eventually(lambda: re.search(answer, self.tmux("capture-pane", "-p")), answer, pause=0.2)[1]
 
@@ -58,11 +60,11 @@ class Laptop:
 def find_hang(x):
     guide = (HERE.parents[1] / "docs/guides/debugging.md").read_text()
     (x.cluster.folder / "train.py").write_text(re.search(r"```python\n(.*?)```", guide, re.S)[1])
-    x.ask("run", "--name=train", "--input=train.py", "--", "python3", "train.py")
+    x.coppice("run", "--name=train", "--input=train.py", "--", "python3", "train.py")
     flat = r"cpu +0.00 .*\n +[^_]+_{8}"
-    print(eventually(lambda: re.search(flat, x.ask("task", "train")), "a flat plot", pause=1)[0])
-    x.ask("signal", "train", "USR1")
-    print(eventually(lambda: re.search(r"train.py.* in save", x.ask("logs", "train")), "the stack", pause=0.2)[0])
+    print(eventually(lambda: re.search(flat, x.coppice("task", "train")), "a flat plot", pause=1)[0])
+    x.coppice("signal", "train", "USR1")
+    print(eventually(lambda: re.search(r"train.py.* in save", x.coppice("logs", "train")), "the stack", pause=0.2)[0])
 
 
 def use_shell(x):
@@ -75,7 +77,7 @@ def use_shell(x):
         x.tmux("send-keys", "C-c")
         x.type("echo status $?", r"(status 130)")
         print("the shell under tmux has the task's folder, follows the window, and gets Ctrl-C")
-        shards = map(json.loads, x.ask("shards", "--json").splitlines())
+        shards = map(json.loads, x.coppice("shards", "--json").splitlines())
         leader = x.cluster.nodes[[y["leader"] for y in shards][-1]]
         leader.kill()
         x.type("echo $((2 + 2))s", r"(4s)")
@@ -92,7 +94,7 @@ def use_shell(x):
 
 
 def use_jupyter(x):
-    x.ask("run", "--name=notebook", "--", "sh", "-c", "HOME=$PWD exec jupyter-notebook --no-browser --allow-root")
+    x.coppice("run", "--name=notebook", "--", "sh", "-c", "HOME=$PWD exec jupyter-notebook --no-browser --allow-root")
     token = eventually(lambda: re.search(r"token=\w+", x.cluster.run("logs", "notebook", client="ana").stdout),
                        "Jupyter", pause=0.5)
     with subprocess.Popen([*CLIENT, x.cluster.binary, "forward", "notebook", "8888"], env=x.environment,
@@ -114,7 +116,7 @@ def run(binary, folder):
         x = Laptop(cluster)
         for step in find_hang, use_shell, use_jupyter:
             step(x)
-        print(*(line for line in x.ask("task", "train").splitlines() if line.startswith("accessed")), sep="\n")
+        print(*(line for line in x.coppice("task", "train").splitlines() if line.startswith("accessed")), sep="\n")
     return True
 
 

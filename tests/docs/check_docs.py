@@ -54,7 +54,7 @@ class Block:
 
 @dataclasses.dataclass
 class Page:
-    """A Markdown file. `prose` has empty lines in place of the blocks, so line numbers hold."""
+    """A Markdown file. `prose` has empty lines in place of the blocks, to preserve line numbers."""
 
     prose: str
     blocks: list[Block]
@@ -101,7 +101,7 @@ def split_shell(block):
         yield Block(block.start + index, "text", [command])
         index += 1
         if heredoc := HEREDOC.search(command):
-            # A console may show the shell's second prompt.
+            # A console block may show the shell's continuation prompt.
             rest = [line.removeprefix("> ") for line in rest]
             length = next((i for i, line in enumerate(rest) if line.strip() == heredoc[1]), len(rest))
         elif CAT.fullmatch(command):
@@ -117,13 +117,13 @@ def parts_of(page):
         yield from split_shell(block) if block.language in SHELL_LANGUAGES else [block]
 
 
-def complaint_about(example, program):
-    """Returns what the program has against an example, warnings included, or ""."""
+def diagnostics_for(example, program):
+    """Returns the errors and warnings that the program prints for an example, or "" if there are none."""
     name = f"example.{example.language}"
     if example.language == "toml":
         arguments = ["apply", "--check", name]
     else:
-        # An address for other machines needs that, or a credential.
+        # A non-loopback address needs --node.insecure, or a credential.
         arguments = ["node", "--check", "--config", name, "--node.insecure"]
         sections = [match[1] for match in map(SECTION.fullmatch, example.lines) if match]
         if sections and all(section.startswith("service.") for section in sections):
@@ -132,7 +132,7 @@ def complaint_about(example, program):
         # With the empty lines, the program's line numbers are those of the page.
         text = "\n" * (example.start - 1) + "\n".join(example.lines) + "\n"
         pathlib.Path(folder, name).write_text(text, encoding="utf-8")
-        # What examples of files name.
+        # Create the files and folders that examples refer to.
         pathlib.Path(folder, "src").mkdir()
         for names in re.findall(r"^(?:input|setup) = (.*)", text, re.MULTILINE):
             for file in re.findall(r"\w[\w.-]*", names):
@@ -148,8 +148,8 @@ def example_faults(page, program, counts):
     for part in parts_of(page):
         if part.language in CHECKED_LANGUAGES:
             counts[f"{part.language} examples"] += 1
-            if complaint := complaint_about(part, program):
-                yield part.start, complaint
+            if diagnostics := diagnostics_for(part, program):
+                yield part.start, diagnostics
         elif part.language not in OTHER_LANGUAGES:
             yield part.start - 1, (
                 f"cannot tell what this is; a block is {', '.join(CHECKED_LANGUAGES + SHELL_LANGUAGES)} or "

@@ -19,10 +19,10 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 sys.path.append(str(ROOT / "tests/process/trials"))
 from clocked_cluster import PATIENCE, Node  # noqa: E402
 
-# The pages leave a person time to type.
-FASTER = {"sleep 1 ": "sleep 0.1 ", "sleep(1)": "sleep(0.1)", "seq 10000000": "seq 1000000"}
+# Replacements that shorten the examples, which are slow to give a person time to type.
+SPEEDUPS = {"sleep 1 ": "sleep 0.1 ", "sleep(1)": "sleep(0.1)", "seq 10000000": "seq 1000000"}
 # pip downloads nothing, and takes Debian's numpy as installed.
-OFFLINE = ["PIP_NO_INDEX=1", "PYTHONPATH=/usr/lib/python3/dist-packages"]
+OFFLINE_PIP = ["PIP_NO_INDEX=1", "PYTHONPATH=/usr/lib/python3/dist-packages"]
 
 
 def matches(shown, printed):
@@ -33,7 +33,7 @@ def matches(shown, printed):
 
 
 class Reader:
-    """Has an empty folder, and a node like that of config/single.conf."""
+    """Simulates a reader of the manual, with an empty folder and a node like that of config/single.conf."""
 
     def __init__(self, binary, folder, ports):
         self.home = folder / "home"
@@ -44,7 +44,7 @@ class Reader:
             "http.dashboard": "none"})
         self.node.fakes_time = False
         path = f"{binary.parent}:/usr/bin:/bin"
-        self.node.prefix = ["env", f"PATH={path}", f"HOME={folder}", *OFFLINE]
+        self.node.prefix = ["env", f"PATH={path}", f"HOME={folder}", *OFFLINE_PIP]
         self.environment = {"PATH": path, "HOME": str(folder), "LANG": "C.UTF-8", "COPPICE_ADDRESS": self.node.address}
 
     def __enter__(self):
@@ -69,11 +69,11 @@ class Reader:
             time.sleep(0.1)
 
     def follow(self, page):
-        """Returns the commands that it has run."""
+        """Writes the files and runs the commands of a page. Returns the commands."""
         commands = []
         for block in read_page(page).blocks:
             text = "\n".join(block.lines) + "\n"
-            for old, new in {**FASTER, "127.0.0.1:7480": self.gateway, "$!": str(self.node.keeper.pid)}.items():
+            for old, new in {**SPEEDUPS, "127.0.0.1:7480": self.gateway, "$!": str(self.node.keeper.pid)}.items():
                 text = text.replace(old, new)
             if name := re.match(r"# (\w+\.\w+)\n", text):
                 (self.home / name[1]).write_text(text, encoding="utf-8")

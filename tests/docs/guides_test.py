@@ -7,11 +7,11 @@ import concurrent.futures
 import pathlib
 import sys
 
-from examples import ROOT, Reader  # Puts the next one on the path.
+from examples import ROOT, Reader  # Adds the folder of clocked_cluster to sys.path.
 from clocked_cluster import free_ports, try_out
 
-# tests/python/manual_test.py and snakemake_trial.py run these.
-ELSEWHERE = ["functions.md", "snakemake.md"]
+# tests/python/manual_test.py and snakemake_trial.py run these guides.
+TESTED_ELSEWHERE = ["functions.md", "snakemake.md"]
 
 
 def follow(reader, page):
@@ -25,7 +25,7 @@ def follow(reader, page):
 
 
 def run(binary, folder):
-    guides = [page for page in ROOT.glob("docs/guides/*.md") if page.name not in ELSEWHERE]
+    guides = [page for page in ROOT.glob("docs/guides/*.md") if page.name not in TESTED_ELSEWHERE]
     pages = [pathlib.Path(name) for name in sys.argv[2:]] or [ROOT / "README.md", *guides]
     ports = free_ports()
     readers = [Reader(binary, folder / page.stem, ports) for page in pages]

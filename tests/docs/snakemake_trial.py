@@ -10,7 +10,7 @@ import pathlib
 import signal
 import sys
 
-from examples import ROOT, Reader  # Puts the next one on the path.
+from examples import ROOT, Reader  # Adds the folder of clocked_cluster to sys.path.
 from clocked_cluster import eventually, free_ports, try_out
 
 JOBS = 12

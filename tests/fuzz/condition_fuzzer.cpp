@@ -28,7 +28,8 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   auto of_trigger = evaluate_with(text, "7", mixed_order::is_false);
   require(is_parsed == of_trigger.has_value(),
           "a trigger always gets an answer");
-  // Only in a trigger does an empty value have no order with a text.
+  // The results may differ in one direction: only a trigger treats an empty
+  // value and a text as unordered.
   require(!of_job || of_job.value() || !of_trigger.value(),
           "what holds for a trigger holds for a job");
   auto same = evaluate_with("{{a}} == {{a}} && {{a}} <= {{a}}", text,

@@ -29,7 +29,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
     return 0;
   }
   check_next(x.value(), 0, {});
-  // Ten minutes before each change of the clock in 2026.
+  // Ten minutes before each daylight saving transition of 2026.
   for (auto after : {1'774'745'400, 1'792'889'400})
     check_next(x.value(), after, berlin);
   return 0;

@@ -12,7 +12,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   sliced_link::time now{};
   for (std::string_view rest{reinterpret_cast<const char*>(data), size};
        rest.size() >= link.wanted(); now += std::chrono::milliseconds{30}) {
-    // Receipts need slices to answer.
+    // Send bulk data, so that receipts in the input have slices to acknowledge.
     std::vector<char> out(bulk_lanes::least_bulk);
     link.send(out, 0, now);
     auto bytes = rest.substr(0, link.wanted());

@@ -12,8 +12,9 @@ using namespace coppice::fuzz;
 
 namespace {
 
-/// Most of a file is zeros, so the input has only the rest: runs of an offset
-/// (2 bytes), a size (1 byte) and bytes.
+/// Builds an LMDB file from the fuzzer's input. Most of such a file is zeros,
+/// so the input has only the rest: records of an offset (2 bytes), a size (1
+/// byte) and the data.
 std::string expand(std::string_view in) {
   std::string out(size_t{1} << 16, '\0');
   auto byte = [&](size_t i) -> size_t { return static_cast<uint8_t>(in[i]); };

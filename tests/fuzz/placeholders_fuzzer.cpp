@@ -33,7 +33,7 @@ void check_parts(std::string_view text) {
   require(okay || is_one_line(okay.error().message), "an error is one line");
 }
 
-/// A distributed job of a flow is filled in twice.
+/// The placeholders of a distributed job in a flow are expanded in two passes.
 void check_both_passes(std::string_view text) {
   proto::TaskSpec spec;
   spec.set_text("{{value}}{{item}}");

@@ -27,7 +27,7 @@ inline bool is_one_line(std::string_view x) {
   return !x.empty() && x.find_first_of("\r\n") == x.npos;
 }
 
-/// Returns what a *Cutter* makes of a text that arrives in pieces.
+/// Feeds *text* to a *Cutter* in pieces, and returns the items that it yields.
 template <class Cutter, class Items>
 Items cut_in_pieces(std::string_view text, size_t piece_size) {
   Cutter cutter;

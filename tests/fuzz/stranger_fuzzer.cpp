@@ -1,7 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What a manager reads of a stranger, and a client of a word that was pasted.
+// Fuzzes what a manager reads from an unauthenticated peer, and how a client
+// parses a pasted invitation.
 
 #include "runtime/access/identity.hpp"
 #include "runtime/os/frame.hpp"

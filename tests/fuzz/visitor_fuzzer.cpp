@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// What a gateway reads of WebSockets, hosts and cookies.
+// Fuzzes how a gateway parses WebSocket frames, Host headers and cookies.
 
 #include "gateway/forward/visitor_rules.hpp"
 #include "gateway/upstream/websocket_frames.hpp"

@@ -17,7 +17,7 @@ sys.path.insert(0, str(ROOT / "tests/process/trials"))
 
 from clocked_cluster import SKIPPED, Node, free_ports  # noqa: E402
 
-USE = """import { list, run } from "./client.mjs";
+USAGE_SCRIPT = """import { list, run } from "./client.mjs";
 const url = process.argv[1];
 while (!(await fetch(url + "/readyz")).ok);
 const task = await run(url, ["sh", "-c", "sleep 0.3; echo result 42 >&$COPPICE_PROGRESS_FD"]);
@@ -47,7 +47,7 @@ def main(binary, description, modules, folder):
     node.start()
     try:
         run(binary, "nodes", "--patience=60s", "-c", node.address)
-        assert run("node", "--input-type=module", "-e", USE, f"http://{http}") == "42 true\n"
+        assert run("node", "--input-type=module", "-e", USAGE_SCRIPT, f"http://{http}") == "42 true\n"
     finally:
         node.kill()
     return 0

@@ -20,7 +20,7 @@ from descriptors import Element, Record, read_field  # noqa: E402
 
 
 def lines_of(messages, enums, scope):
-    """The numbers are those of google/protobuf/descriptor.proto."""
+    """Yields a line for each enum value and field. The field numbers are those of google/protobuf/descriptor.proto."""
     for enum in enums:
         for value in enum.children(2):
             yield f"{scope}{enum.name()}.{value.name()} = {value.record.numbers.get(2, 0)}"

@@ -59,14 +59,14 @@ sys.stderr = sys.{"stdout" if "apple" in script else "stderr"}  # The prints of 
         def setUp(self):
             suite.assert_python_ok = run_script
             super().setUp()
-            if self._testMethodName == "test_cancel_futures":  # It expects that a process is there at once.
+            if self._testMethodName == "test_cancel_futures":  # This test expects a process to be running already.
                 self.executor.submit(abs, 1).result()
 
         def get_context(self):
             return None
 
         def _assert_logged(self, message):
-            return contextlib.nullcontext()  # The error of the future has it.
+            return contextlib.nullcontext()  # The message is in the future's exception, not in a log.
 
         def _check_crash(self, error, *call, **options):
             # A crash or a bad pickle fails only its call, and does not break the pool.

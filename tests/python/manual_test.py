@@ -24,6 +24,7 @@ class ManualTest(ClusterTest):
                     self.start_worker(name[1], "resize", {"width": 0})
                 continue
             with self.cluster.leader_killed(next(groups)):
-                said = subprocess.check_output([sys.executable, "-W", "error", "-c", code], text=True, timeout=PATIENCE)
+                printed = subprocess.check_output([sys.executable, "-W", "error", "-c", code], text=True,
+                                                  timeout=PATIENCE)
             expected = "".join(re.findall(r"# => (.*\n)", code))
-            self.assertRegex(said, "^" + re.escape(expected).replace("…", ".*") + "$")
+            self.assertRegex(printed, "^" + re.escape(expected).replace("…", ".*") + "$")

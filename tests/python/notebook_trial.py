@@ -35,7 +35,7 @@ def main():
     from clocked_cluster import eventually
     from real_cluster import Cluster
 
-    def strike():
+    def kill_leader_and_worker():
         eventually(lambda: len(list(coppice.Client().tasks(state="succeeded"))) > 8, "the search runs", 300, 0.2)
         with cluster.leader_killed():
             cluster.worker.kill()
@@ -43,9 +43,9 @@ def main():
 
     cluster, printed = Cluster(), []
     os.environ["PYDEVD_DISABLE_FILE_VALIDATION"] = "1"
-    # Nodes end with the thread that has started them, so that must stay.
+    # A node is killed when the thread that started it exits, so this thread must stay alive.
     threads = concurrent.futures.ThreadPoolExecutor(1)
-    kills = threads.submit(strike)
+    kills = threads.submit(kill_leader_and_worker)
     with jupyter_client.manager.run_kernel() as kernel:
         for cell in CELLS:
             reply = kernel.execute_interactive(cell, timeout=900, output_hook=lambda x: printed.append(x["content"]))

@@ -25,7 +25,7 @@ class PoolTest(ClusterTest):
     def pool(self, **options):
         return self.enterContext(coppice.Executor(python=sys.executable, backoff=0.01, **options))
 
-    def living(self, product):
+    def active_tasks(self, product):
         return list(self.client.tasks(product=product, kind="exec", state=["waiting", "leased", "running"]))
 
     def script(self, text):
@@ -64,21 +64,21 @@ with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sy
     def test_processes_that_have_not_started_are_withdrawn(self):
         pool = self.pool(max_workers=9, cpus=4, product="wide")
         concurrent.futures.wait([pool.submit(abs, x) for x in range(9)])
-        eventually(lambda: len(self.living("wide")) == 1, "one process is left")
+        eventually(lambda: len(self.active_tasks("wide")) == 1, "one process is left")
 
     def test_an_initializer_that_raises_breaks_the_pool(self):
         pool = self.pool(initializer=divmod, initargs=(1, 0))
         self.assertRaisesRegex(concurrent.futures.BrokenExecutor, "ZeroDivision", pool.submit(abs, 1).result)
 
     def test_prints_warnings_and_log_records_reach_the_caller(self):
-        def talk():
+        def emit_output():
             print("printed")
             warnings.warn("warned")
             logging.getLogger("mine").error("logged")
             print("x" * 1_000_000)
         for size, shows in (None, True), (1, True), (1, False):
             with contextlib.redirect_stderr(io.StringIO()) as seen:
-                self.pool(max_workers=size, show_output=shows).submit(talk).result()
+                self.pool(max_workers=size, show_output=shows).submit(emit_output).result()
             self.assertRegex(seen.getvalue(), "(?s)printed.*warned.*logged" if shows else "^$")
             self.assertLess(len(seen.getvalue()), 70_000)
 
@@ -130,7 +130,7 @@ with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sy
         client = self.script("pool = coppice.Executor(2, idle_timeout=1, product='killed', python=sys.executable)\n"
                              "print(pool.submit(os.getpid).result(), flush=True); os.kill(os.getpid(), 9)")
         pid = int(client.stdout.readline())
-        eventually(lambda: not self.living("killed") and not os.path.exists(f"/proc/{pid}"), "the pool ends")
+        eventually(lambda: not self.active_tasks("killed") and not os.path.exists(f"/proc/{pid}"), "the pool ends")
 
     def test_sigterm_cancels_the_calls(self):
         client = self.script("coppice.Executor(1, product='term', python=sys.executable)"

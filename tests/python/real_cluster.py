@@ -119,7 +119,7 @@ class ClusterTest(unittest.TestCase):
         return caught.exception
 
     def lossy_client(self):
-        """Returns it, and a list of the paths that it asks for."""
+        """Returns a client that connects through LossyProxy, and the list of paths that the client requests."""
         server = http.server.HTTPServer(("127.0.0.1", 0), LossyProxy)
         server.paths = []
         threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
@@ -128,7 +128,7 @@ class ClusterTest(unittest.TestCase):
         return coppice.Client(f"http://127.0.0.1:{server.server_port}"), server.paths
 
     def start_worker(self, script, kind, argument):
-        """Returns its process, once it has run a task."""
+        """Starts a Python worker script, and returns its process once it has run a task of *kind*."""
         def probe():
             with contextlib.suppress(coppice.Refused):
                 return self.client.call(kind, argument)

@@ -14,7 +14,7 @@ import coppice
 worker = coppice.Worker(slots=4)
 
 
-def note(file, text):
+def append_line(file, text):
     with open(file, "a", encoding="utf-8") as out:
         print(text, file=out)
 
@@ -31,7 +31,7 @@ def fail(how):
 
 @worker.task("hold-gil")
 def hold_gil(file):
-    note(file, "start")
+    append_line(file, "start")
     ctypes.PyDLL(None).sleep(5)
 
 
@@ -43,14 +43,14 @@ def stubborn(_):
 
 @worker.task("wait", backoff="10ms")
 def wait(file):
-    """Notes its slot and a child, and ends when the file is gone."""
+    """Appends the pids of its slot process and of a child to *file*, and waits until the file is deleted."""
     with subprocess.Popen(["sleep", "600"]) as child:
         try:
-            note(file, f"{os.getppid()} {child.pid}")
+            append_line(file, f"{os.getppid()} {child.pid}")
             while os.path.exists(file):
                 time.sleep(0.02)
         except coppice.Stopped:
-            note(file, "stopped")
+            append_line(file, "stopped")
             raise
         child.kill()
     return os.getppid()
@@ -59,7 +59,7 @@ def wait(file):
 @worker.task("resume", backoff="10ms")
 def resume(file):
     for x in coppice.track("abc"):
-        note(file, x)
+        append_line(file, x)
         assert pathlib.Path(file).read_text() != "a\nb\n"
 
 

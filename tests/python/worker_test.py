@@ -25,13 +25,13 @@ class WorkerTest(ClusterTest):
         super().setUp()
         self.worker = self.start_worker(SCRIPT, "echo", None)
 
-    def notes(self, name):
+    def lines_of(self, name):
         return (self.home / name).read_text().splitlines() if (self.home / name).exists() else []
 
     def start_waiting(self, name):
-        """Returns the task, its slot and its child."""
+        """Starts the function `wait`. Returns its task, and the pids of its slot process and of its child."""
         task = self.client.call("wait", str(self.home / name))
-        return task, *map(int, eventually(lambda: self.notes(name), "the start")[0].split())
+        return task, *map(int, eventually(lambda: self.lines_of(name), "the start")[0].split())
 
     def test_values_and_failures(self):
         values = [None, "", "a b", " ", "a\nb", "42", "NaN", "null", "{{item}}", 1.5, 2 ** 70, {"é": [{"a": False}]}]
@@ -48,7 +48,7 @@ class WorkerTest(ClusterTest):
         self.assertIn("Traceback", self.failure_of(task).output)
         self.assertNotIn("Traceback", self.failure_of(task).cause)
         self.client.call("resume", str(self.home / "items")).result()
-        self.assertEqual(self.notes("items"), list("abbc"))
+        self.assertEqual(self.lines_of("items"), list("abbc"))
         stranger = subprocess.run([sys.executable, SCRIPT], env=os.environ | {"COPPICE_TOKEN": "wrong"}, text=True,
                                   capture_output=True, timeout=PATIENCE, check=False)
         self.assertTrue(stranger.returncode == 1 and "token" in stranger.stderr, stranger)
@@ -57,22 +57,22 @@ class WorkerTest(ClusterTest):
         stubborn = self.client.call("stubborn")
         busy = self.client.call("hold-gil", str(self.home / "gil"))
         task, _, child = self.start_waiting("cancelled")
-        eventually(lambda: self.notes("gil"), "the start")
+        eventually(lambda: self.lines_of("gil"), "the start")
         for group in "shard-0", "shard-1":
             with self.cluster.leader_killed(group):
                 self.client.call("echo").result(PATIENCE)
         task.cancel()
-        self.assertEqual((self.failure_of(task).state, self.notes("cancelled")[1:]), ("CANCELLED", ["stopped"]))
+        self.assertEqual((self.failure_of(task).state, self.lines_of("cancelled")[1:]), ("CANCELLED", ["stopped"]))
         eventually(lambda: not is_running(child), "the end of the child")
-        self.assertEqual((busy.result(), self.notes("gil")), (None, ["start"]))
+        self.assertEqual((busy.result(), self.lines_of("gil")), (None, ["start"]))
         self.assertEqual(self.failure_of(stubborn).state, "TIMED_OUT")
 
     def test_an_old_attempt_is_fenced_and_a_stop_lets_the_new_one_end(self):
         task, slot, _ = self.start_waiting("fenced")
         os.kill(slot, signal.SIGSTOP)
-        eventually(lambda: len(self.notes("fenced")) == 2, "another attempt")
+        eventually(lambda: len(self.lines_of("fenced")) == 2, "another attempt")
         os.kill(slot, signal.SIGCONT)
-        eventually(lambda: "stopped" in self.notes("fenced"), "the end of the first")
+        eventually(lambda: "stopped" in self.lines_of("fenced"), "the end of the first")
         os.killpg(self.worker.pid, signal.SIGINT)
         eventually(lambda: not is_running(slot), "the end of an idle slot")
         os.unlink("fenced")

@@ -16,7 +16,7 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 MODULES = ROOT / "build/browser/node_modules"
 HALF = "inline double half_{0}(int x) {{ return 1.0 * (x / 2); }}\n".format  # bugprone-integer-division
 FILLER = "".join(f"int filler_{i}();\n" for i in range(20))
-OLD = {
+BASE_FILES = {
     ".gitignore": "/build/\n",
     "CMakePresets.json": '{"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja"}]}',
     "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
@@ -41,7 +41,7 @@ class LintTest(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.root = self.folder / "project"
-        self.write(OLD)
+        self.write(BASE_FILES)
         (self.root / "build/browser").mkdir(parents=True)
         (self.root / "build/browser/node_modules").symlink_to(MODULES)
         (self.root / "tests/browser").mkdir(parents=True)
@@ -69,11 +69,11 @@ class LintTest(unittest.TestCase):
         """Checks that the findings are in exactly these files, and returns the output."""
         done = subprocess.run([sys.executable, ROOT / "scripts/linting/main.py", "base", *options], cwd=self.root,
                               text=True, env={**os.environ, "XDG_CACHE_HOME": str(self.folder)}, capture_output=True)
-        said = done.stdout + done.stderr
-        found = set(re.findall(r"^(?:/\S+/project/)?([\w./]+)(?:[:(]\d|$)", said, re.MULTILINE))
-        self.assertEqual(found, set(places), said)
-        self.assertEqual(done.returncode, 1 if places else 0, said)
-        return said
+        printed = done.stdout + done.stderr
+        found = set(re.findall(r"^(?:/\S+/project/)?([\w./]+)(?:[:(]\d|$)", printed, re.MULTILINE))
+        self.assertEqual(found, set(places), printed)
+        self.assertEqual(done.returncode, 1 if places else 0, printed)
+        return printed
 
     def test_all_new_cpp_is_checked(self):
         self.write({"a/early.cpp": HALF("early")})
@@ -91,9 +91,9 @@ class LintTest(unittest.TestCase):
             "not_built/x.cpp": HALF("not_built"),
             "tests/x_test.cpp": HALF("test"),
         })
-        said = self.expect("a/early.cpp", "a/inner.hpp", "b/edited.cpp", "a/untracked.cpp", "not_built/x.cpp",
-                           "tests/x_test.cpp")
-        self.assertIn("b/edited.cpp:21:", said)
+        printed = self.expect("a/early.cpp", "a/inner.hpp", "b/edited.cpp", "a/untracked.cpp", "not_built/x.cpp",
+                              "tests/x_test.cpp")
+        self.assertIn("b/edited.cpp:21:", printed)
 
     def test_a_missing_include_is_found_on_request(self):
         self.write({"a/x.cpp": '#include "a/old.hpp"\n', "a/y.cpp": "double y = half_old(1);\n"})

@@ -10,7 +10,7 @@ import sys
 import unittest
 
 TESTS = pathlib.Path(__file__).resolve().parents[1]
-# Has one child that waits and one that was killed, and then runs its argument.
+# A script that starts one waiting child and one killed child, and then executes its argument.
 TRIAL = """
 import os, subprocess, sys
 from clocked_cluster import eventually

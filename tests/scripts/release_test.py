@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""On a system that cannot build Coppice, each script says what to do before it does anything."""
+"""On a system that cannot build Coppice, each script must print advice before it does anything else."""
 
 import os
 import pathlib

@@ -11,7 +11,7 @@ import tempfile
 import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-# Records its call, and fails if that matches $FAIL.
+# A stub that records its command line, and fails if that matches $FAIL.
 STUB = """#!/bin/sh
 call="${0##*/} $*"
 echo "$call" >>calls

@@ -36,7 +36,7 @@ class SystemHeaders(unittest.TestCase):
                               stderr=subprocess.STDOUT, text=True, timeout=60)
 
     def install_header(self, version):
-        """Gives it a date in the past, as apt does."""
+        """Writes the header with a modification time in the past, as apt does."""
         header = self.folder / "include/library.h"
         header.write_text(f"const int version = {version};\n")
         os.utime(header, (version * 86_400, version * 86_400))

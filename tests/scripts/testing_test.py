@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks the scripts that choose tests and that keep them from going quiet, in a small project."""
+"""Checks the scripts that select tests and that detect tests which never run, in a small project."""
 
 import pathlib
 import subprocess
@@ -51,7 +51,7 @@ class Project(unittest.TestCase):
         done = self.run_here(ROOT / "scripts/testing/choose.py", *words)
         return done.stdout.replace("\\", "") if done.returncode == 0 else done.stderr
 
-    def complaints(self, labels="unit|process"):
+    def tests_not_run(self, labels="unit|process"):
         self.run_here("ctest", "--test-dir", "build/ci", "-L", labels, "--output-junit", "ran-1.xml")
         done = self.run_here(ROOT / "scripts/testing/all_ran.py", "ci", "release")
         self.assertEqual(done.returncode, 1 if done.stderr else 0)
@@ -75,18 +75,18 @@ class Project(unittest.TestCase):
             self.assertIn("no suite and no folder", self.choose(word))
 
     def test_a_label_that_no_build_runs_is_found(self):
-        self.assertEqual(self.complaints(), [])
-        self.assertEqual(self.complaints("unit"), ["process.kill_trial", "tests/process/kill_trial.py"])
+        self.assertEqual(self.tests_not_run(), [])
+        self.assertEqual(self.tests_not_run("unit"), ["process.kill_trial", "tests/process/kill_trial.py"])
 
     def test_tests_without_a_label_and_disabled_ones_are_found(self):
         self.configure("add_test(NAME bare COMMAND true)\nset_tests_properties(unit.wire_test PROPERTIES DISABLED ON)")
-        self.assertEqual(self.complaints(), ["bare", "unit.wire_test", "tests/core_net/wire_test.cpp"])
+        self.assertEqual(self.tests_not_run(), ["bare", "unit.wire_test", "tests/core_net/wire_test.cpp"])
 
     def test_a_file_that_nothing_runs_is_found(self):
         for name in "tests/new/page_test.mjs", "tests/process/long_trial.py", "tests/process/longer_trial.py":
             self.write(name)
         self.write("scripts/soak", "run=(tests/process/longer_trial.py)")
-        self.assertEqual(self.complaints(), ["tests/new/page_test.mjs", "tests/process/long_trial.py"])
+        self.assertEqual(self.tests_not_run(), ["tests/new/page_test.mjs", "tests/process/long_trial.py"])
 
 
 class Audited(unittest.TestCase):

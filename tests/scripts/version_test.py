@@ -47,7 +47,7 @@ class VersionTest(unittest.TestCase):
     def test_the_program_is_hardened(self):
         self.assertRegex(output("readelf", "--dynamic", BINARY), r"FLAGS_1.* NOW PIE")
         self.assertIn("GNU_RELRO", output("readelf", "--segments", BINARY))
-        # The libraries that are built in are hardened anyway, so look at code of our own.
+        # The statically linked libraries are hardened anyway, so check our own code.
         calls = output("nm", "--undefined-only", f"{BUILD}/apps/libcoppice_apps.a")
         self.assertIn("__stack_chk_fail", calls)
         self.assertRegex(calls, r"printf_chk")

@@ -9,7 +9,8 @@
 
 namespace coppice::test {
 
-/// Limits the size of all files to *bytes* while it lives.
+/// Limits the files that this process writes to *bytes*, for the lifetime of
+/// this object.
 class file_size_limit {
 public:
   explicit file_size_limit(rlim_t bytes) {

@@ -12,7 +12,7 @@
 
 namespace coppice::test {
 
-/// A free port on which a test plays the server, step by step.
+/// A listening socket on a free port, with which a test acts as an HTTP server.
 class listening_socket {
 public:
   listening_socket() : fd_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
@@ -27,8 +27,8 @@ public:
     port_ = ntohs(x.sin_port);
   }
 
-  /// Returns the next connection that brings something, and the head of its
-  /// request. Health checks bring nothing.
+  /// Returns the next connection that sends a request, and the request's head.
+  /// Skips health checks, which send nothing.
   std::pair<std::unique_ptr<http_socket>, std::string> next_request() {
     for (;;) {
       pollfd x{fd_.get(), POLLIN, 0};
@@ -41,7 +41,7 @@ public:
     }
   }
 
-  /// Hands the socket to a real server.
+  /// Gives up ownership of the socket, so that a real server can use it.
   int release() {
     return fd_.release();
   }

@@ -28,7 +28,7 @@ def read(pid, name):
         return ""
 
 
-def tasks_of(pid):
+def threads_of(pid):
     try:
         return sorted(int(x) for x in os.listdir(f"/proc/{pid}/task"))
     except OSError:
@@ -38,7 +38,7 @@ def tasks_of(pid):
 def walk(pid, depth=0):
     """Yields the pid and depth of a process and of its descendants."""
     yield pid, depth
-    for thread in tasks_of(pid):
+    for thread in threads_of(pid):
         for child in read(pid, f"task/{thread}/children").split():
             if int(child) != os.getpid():
                 yield from walk(int(child), depth + 1)
@@ -95,6 +95,6 @@ if __name__ == "__main__":
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("pid", type=int)
     parser.add_argument("--after", type=float, default=0, metavar="SECONDS", help="wait this long first")
-    given = parser.parse_args()
-    time.sleep(given.after)
-    dump(given.pid)
+    args = parser.parse_args()
+    time.sleep(args.after)
+    dump(args.pid)

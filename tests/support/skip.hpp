@@ -7,26 +7,26 @@
 #include <cstdlib>
 #include <string>
 
-// A test that this machine cannot run must not read as passed. `scripts/test`
-// lists the reasons.
+// A test that this machine cannot run must be reported as skipped, not as
+// passed. `scripts/test` lists the reasons.
 
 namespace coppice::test {
 
 inline bool has_skipped = false;
 
-/// Reports that a part of this program is not tested; the rest goes on.
+/// Reports that a part of this test program is skipped; the rest still runs.
 inline void skip_part(const std::string& why) {
   std::fprintf(stderr, "SKIPPED: %s\n", why.c_str());
   has_skipped = true;
 }
 
-/// Returns the exit code for CTest. A failure counts for more than a skip.
+/// Returns the exit code for CTest. A failure takes precedence over a skip.
 inline int verdict(bool has_passed) {
   constexpr int skipped = 77;
   return !has_passed ? 1 : has_skipped ? skipped : 0;
 }
 
-/// Ends the program. Call it before anything is tested.
+/// Exits with the code for a skipped test. Call it before anything is tested.
 [[noreturn]] inline void skip_all(const std::string& why) {
   skip_part(why);
   std::_Exit(verdict(true));

@@ -9,8 +9,8 @@
 
 namespace coppice::test {
 
-/// Returns a limit that a random test crosses all the time, by count or by
-/// bytes; for some seeds the real one.
+/// Returns a batch limit so small that a randomized test often exceeds it, by
+/// count or by bytes. For some seeds, returns the default limit.
 inline batch_limit tiny_batch(size_t seed) {
   constexpr std::array<batch_limit, 6> all{
     {{1}, {2}, {7}, {1'000, 1}, {7, 400}, {}}};

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// ThreadSanitizer of clang 14 does not see `pthread_mutex_clocklock`, and so
-// takes a `std::timed_mutex` for unlocked. This one uses a call that it sees.
+// ThreadSanitizer of clang 14 does not intercept `pthread_mutex_clocklock`, so
+// it believes that a locked `std::timed_mutex` is unlocked. This replacement
+// polls with `pthread_mutex_trylock`, which is intercepted.
 
 #include <pthread.h>
 #include <unistd.h>
