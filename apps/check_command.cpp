@@ -21,8 +21,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto found_whole = 0;
-constexpr auto found_damage = 1;
+constexpr auto exit_intact = 0;
+constexpr auto exit_damaged = 1;
 
 int refuse_check(const std::string& why) {
   std::fprintf(stderr, "coppice check: %s\n", printable(why).c_str());
@@ -37,7 +37,7 @@ int report_group(const std::string& group, const std::optional<error>& damage,
   if (!damage && !tables.has_checksums && tables.rows > 0)
     text += "; some have no checksums, so only their pages were checked";
   std::printf("%s\n", printable(group + ": " + text).c_str());
-  return damage ? found_damage : found_whole;
+  return damage ? exit_damaged : exit_intact;
 }
 
 /// Verifies the chunk files that the tables refer to, prints the result if
@@ -47,14 +47,14 @@ int check_chunks(const closed_tables& in, const auto& read) {
   auto rows = list_chunk_files(in);
   // If the tables cannot be read, `report_group` has already printed why.
   if (!rows || rows.value().empty())
-    return found_whole;
+    return exit_intact;
   auto& missing = rows.value();
   auto all = missing.size();
   std::erase_if(missing, [&](auto& x) { return read(x).has_value(); });
   auto text = missing.empty() ? "whole, " + std::to_string(all) + " files"
                               : describe_missing(in, missing);
   std::printf("chunks: %s\n", text.c_str());
-  return missing.empty() ? found_whole : found_damage;
+  return missing.empty() ? exit_intact : exit_damaged;
 }
 
 int check_data(const fs::path& dir) {
@@ -74,7 +74,7 @@ int check_data(const fs::path& dir) {
     return refuse_check("a node runs on '" + dir.string()
                         + "'; it checks its data by itself, and 'coppice "
                           "status' shows what it finds");
-  auto code = found_whole;
+  auto code = exit_intact;
   for (auto& group : groups) {
     auto found
       = check_group(dir / groups_folder_name / group, recorded.contains(group));
@@ -95,9 +95,9 @@ int check_backup(const fs::path& file) {
     return refuse_check(backup.error().message);
   if (!backup) {
     std::printf("%s\n", printable(backup.error().message).c_str());
-    return found_damage;
+    return exit_damaged;
   }
-  auto code = found_whole;
+  auto code = exit_intact;
   auto names = backup.value().group_names();
   for (size_t i = 0; i < names.size(); ++i) {
     auto found = backup.value().check(i);

@@ -62,7 +62,7 @@ result<> enter_fleet(const node_config& x) {
   auto done = make_home(home_of(x));
   if (done)
     done = tls::save_private_file(kept_invitation_of(x),
-                                  tls::to_word(x.invitation));
+                                  tls::encode_invitation(x.invitation));
   return done
            ? tls::save_private_file(credential_file_of(x), to_pem(own.value()))
            : done;

@@ -14,7 +14,7 @@ namespace {
 
 /// Returns the `--connect` value with which the node's own user reaches the
 /// cluster without a credential.
-std::string way_to_cluster(const node_config& x) {
+std::string local_connect_address(const node_config& x) {
   // Prefer the local socket: the running node may not use TLS yet, even if its
   // new configuration does.
   auto socket = tls::socket_of_node(x.data.dir);
@@ -30,7 +30,8 @@ std::string way_to_cluster(const node_config& x) {
 
 int reload_node(const node_config& x) {
   return run_command({"regenerate", "node:" + x.node.id, "--wait",
-                      "--reason=reload", "--connect=" + way_to_cluster(x)});
+                      "--reason=reload",
+                      "--connect=" + local_connect_address(x)});
 }
 
 } // namespace coppice

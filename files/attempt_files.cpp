@@ -56,9 +56,9 @@ result<manifest> merge_inputs(const file_access& how,
 
 /// Returns the merged manifest of the inputs. Attempts with the same inputs
 /// share one cached manifest, unless an input is split, read-only or replaced.
-result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
-                               const proto::ExecPayload& exec,
-                               const path_patterns& replaced) {
+result<manifest_ptr>
+inputs_of(const file_access& how, const attempt_context& at,
+          const proto::ExecPayload& exec, const path_patterns& replaced) {
   auto& inputs = exec.files().inputs();
   auto is_common = replaced.empty() && !has_readonly_inputs(exec.files())
                    && std::ranges::none_of(inputs, &proto::FileInput::is_split);
@@ -87,8 +87,9 @@ result<manifest_ptr> inputs_of(const file_access& how, const attempt_place& at,
 
 /// Reserves disk space for *files*, then writes them into *folder*.
 result<target_folder>
-place_claimed(const file_access& how, const attempt_place& at,
-              const manifest& files, const std::filesystem::path& folder) {
+claim_space_and_place(const file_access& how, const attempt_context& at,
+                      const manifest& files,
+                      const std::filesystem::path& folder) {
   auto to = target_folder::open(folder, at.owner);
   if (!to)
     return to;
@@ -104,13 +105,15 @@ place_claimed(const file_access& how, const attempt_place& at,
 
 /// Writes the inputs into the working folder. Reuses the folder of an earlier
 /// attempt if there is one, and registers the folder for reuse.
-result<> place_in_spare(const file_access& how, const attempt_place& at,
-                        const manifest_ptr& files) {
+result<> place_in_reused_folder(const file_access& how,
+                                const attempt_context& at,
+                                const manifest_ptr& files) {
   auto user
     = uint64_t{at.owner ? at.owner->user : 0} << 32 | at.key.task.product;
   auto spare = at.disk->spares.take(user, files, at.working_folder);
   auto began = spare_inputs::clock::now();
-  auto to = place_claimed(how, at, spare.copy.missing(), at.working_folder);
+  auto to
+    = claim_space_and_place(how, at, spare.copy.missing(), at.working_folder);
   if (!to)
     return to.error();
   if (!to.value().give(to.value().top(), "."))
@@ -123,25 +126,25 @@ result<> place_in_spare(const file_access& how, const attempt_place& at,
   return ok();
 }
 
-result<> attach_tree(const file_access& how, const attempt_place& at,
+result<> attach_tree(const file_access& how, const attempt_context& at,
                      proto::AttachFilesRequest x) {
   proto::Request request;
   x.set_id(to_string(at.key.task));
   x.set_attempt(at.number ? at.number->load() : at.key.attempt);
   *x.mutable_uploader() = how.uploader;
   *request.mutable_attach_files() = std::move(x);
-  auto reply = ask_one(how, std::move(request));
+  auto reply = send_one_request(how, std::move(request));
   return reply ? result<>{ok()} : reply.error();
 }
 
 std::string describe_excluded(std::vector<std::string> paths) {
-  constexpr size_t most_named = 5;
+  constexpr size_t max_names_listed = 5;
   std::ranges::sort(paths);
   std::string text = "warning: --exclude leaves out of its outputs: ";
-  for (size_t i = 0; i < std::min(paths.size(), most_named); ++i)
+  for (size_t i = 0; i < std::min(paths.size(), max_names_listed); ++i)
     text += (i > 0 ? ", " : "") + in_quotes(paths[i]);
-  if (paths.size() > most_named)
-    text += " and " + std::to_string(paths.size() - most_named) + " more";
+  if (paths.size() > max_names_listed)
+    text += " and " + std::to_string(paths.size() - max_names_listed) + " more";
   return text;
 }
 
@@ -157,7 +160,7 @@ std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
   return xs;
 }
 
-result<> store_what_fits(const file_access& how, const attempt_place& at,
+result<> store_what_fits(const file_access& how, const attempt_context& at,
                          const std::vector<scanned_file>& xs) {
   // Try a single request first. A store in a bucket rejects it, and so do older
   // managers.
@@ -178,14 +181,15 @@ result<> store_what_fits(const file_access& how, const attempt_place& at,
 
 /// Stores the outputs. If the store is full, retries with the size of the
 /// task's checkpoints as extra quota, since success will free them.
-result<> store_with_credit(file_access how, const attempt_place& at,
-                           const std::vector<scanned_file>& xs) {
+result<> store_with_checkpoint_credit(file_access how,
+                                      const attempt_context& at,
+                                      const std::vector<scanned_file>& xs) {
   auto done = store_what_fits(how, at, xs);
   if (done || done.error().code != ec::storage_failure)
     return done;
   proto::Request request;
   request.mutable_outputs()->set_id(to_string(at.key.task));
-  auto reply = ask_one(how, std::move(request));
+  auto reply = send_one_request(how, std::move(request));
   if (!reply || reply.value().outputs().checkpoint_bytes() == 0)
     return done;
   how.uploader.set_credit_bytes(reply.value().outputs().checkpoint_bytes());
@@ -203,8 +207,9 @@ void add_cached_inputs(const file_access& how, const proto::TaskFiles& files) {
 
 /// Warns about outputs that are older than the attempt: such a file may be an
 /// input that the command forgot to overwrite.
-void warn_of_old_outputs(const attempt_place& at, const proto::TaskFiles& files,
-                         const file_scan& scan, std::vector<std::string>& out) {
+void warn_of_old_outputs(const attempt_context& at,
+                         const proto::TaskFiles& files, const file_scan& scan,
+                         std::vector<std::string>& out) {
   if (files.inputs().empty() || !files.resume().empty())
     return;
   for (auto& x : scan.files)
@@ -230,7 +235,7 @@ cached_manifest(const file_access& how, const std::string& tree) {
   return out;
 }
 
-scan_rules rules_for(const attempt_place& at) {
+scan_rules scan_rules_for(const attempt_context& at) {
   scan_rules out{.owner
                  = at.owner ? std::optional{at.owner->user} : std::nullopt};
   if (!at.readonly_home.empty())
@@ -239,7 +244,7 @@ scan_rules rules_for(const attempt_place& at) {
 }
 
 result<stored_files>
-store_and_attach(const file_access& how, const attempt_place& at,
+store_and_attach(const file_access& how, const attempt_context& at,
                  const std::vector<scanned_file>& files, bool is_checkpoint) {
   auto marked = how;
   marked.uploader.set_is_checkpoint(is_checkpoint);
@@ -271,7 +276,7 @@ result<> complete_spec(const file_access& how, proto::TaskSpec& spec) {
   return check_files(spec.exec());
 }
 
-result<> fetch_inputs(const file_access& how, const attempt_place& at,
+result<> fetch_inputs(const file_access& how, const attempt_context& at,
                       proto::TaskSpec& spec, const path_patterns& replaced) {
   if (auto okay = complete_spec(how, spec); !okay || !has_files(spec.exec()))
     return okay;
@@ -280,23 +285,23 @@ result<> fetch_inputs(const file_access& how, const attempt_place& at,
     return files.error();
   add_cached_inputs(how, spec.exec().files());
   if (at.disk && !files.value()->empty() && !resumes(spec.exec()))
-    return place_in_spare(how, at, files.value());
-  auto to = place_claimed(how, at, *files.value(), at.working_folder);
+    return place_in_reused_folder(how, at, files.value());
+  auto to = claim_space_and_place(how, at, *files.value(), at.working_folder);
   return to ? result<>{ok()} : to.error();
 }
 
-result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
+result<> fetch_checkpoint(const file_access& how, const attempt_context& at,
                           const std::string& tree, const manifest& files) {
-  auto to = place_claimed(how, at, files, at.folder);
+  auto to = claim_space_and_place(how, at, files, at.folder);
   if (to && how.cache)
     how.cache->add_tree(tree, measure(files).bytes());
   return to ? result<>{ok()} : to.error();
 }
 
-result<> store_outputs(const file_access& how, const attempt_place& at,
+result<> store_outputs(const file_access& how, const attempt_context& at,
                        const proto::TaskFiles& files,
                        std::vector<std::string>& warnings) {
-  auto rules = rules_for(at);
+  auto rules = scan_rules_for(at);
   rules.excludes.assign(files.excludes().begin(), files.excludes().end());
   rules.top = {at.working_folder, ""};
   std::vector<file_source> sources;
@@ -318,7 +323,7 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
   warn_of_old_outputs(at, files, scan.value(), warnings);
   auto done = !missing.empty() && scan.value().files.empty()
                 ? ok()
-                : store_with_credit(how, at, scan.value().files);
+                : store_with_checkpoint_credit(how, at, scan.value().files);
   if (missing.empty() || (!done && may_pass(done.error())))
     return done;
   return error{ec::invalid_argument,
@@ -326,7 +331,7 @@ result<> store_outputs(const file_access& how, const attempt_place& at,
                  + (done ? "" : others_text + done.error().message)};
 }
 
-bool leaves_unstored(const error& x) {
+bool left_outputs_unstored(const error& x) {
   return !is_missing_output(x)
          || x.message.find(others_text) != std::string::npos;
 }
@@ -336,9 +341,9 @@ bool is_missing_output(const error& x) {
 }
 
 result<proto::StoredTree> store_checkpoint(const file_access& how,
-                                           const attempt_place& at,
+                                           const attempt_context& at,
                                            const std::filesystem::path& from) {
-  auto scan = scan_files({{from, checkpoint_entry}}, rules_for(at));
+  auto scan = scan_files({{from, checkpoint_entry}}, scan_rules_for(at));
   auto done
     = scan ? store_and_attach(how, at, scan.value().files, true) : scan.error();
   if (!done)

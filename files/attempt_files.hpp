@@ -30,7 +30,7 @@ inline constexpr auto checkpoint_entry = "checkpoint";
 inline constexpr auto work_entry = "work";
 
 /// The folders, owner and disk of one attempt of a command on this node.
-struct attempt_place {
+struct attempt_context {
   attempt_key key;
   /// The attempt's folder, which holds Coppice's internal files.
   std::filesystem::path folder;
@@ -64,13 +64,13 @@ result<> complete_spec(const file_access& how, proto::TaskSpec& spec);
 ///                 Matching inputs are skipped, because the command may have
 ///                 deleted them.
 /// @pre *how* has a cache.
-result<> fetch_inputs(const file_access& how, const attempt_place& at,
+result<> fetch_inputs(const file_access& how, const attempt_context& at,
                       proto::TaskSpec& spec,
                       const path_patterns& replaced = {});
 
 /// Downloads a checkpoint into the attempt's folder.
 /// @param files The manifest of *tree*.
-result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
+result<> fetch_checkpoint(const file_access& how, const attempt_context& at,
                           const std::string& tree, const manifest& files);
 
 /// Uploads the outputs and attaches them to the attempt. If some are missing or
@@ -78,7 +78,7 @@ result<> fetch_checkpoint(const file_access& how, const attempt_place& at,
 /// @param warnings Receives the warnings from scanning the outputs.
 /// @returns The errors of `store_files`; `fenced` if another attempt has taken
 ///          its place. See also `is_missing_output` and `is_beyond_limits`.
-result<> store_outputs(const file_access& how, const attempt_place& at,
+result<> store_outputs(const file_access& how, const attempt_context& at,
                        const proto::TaskFiles& files,
                        std::vector<std::string>& warnings);
 
@@ -87,19 +87,19 @@ bool is_missing_output(const error& x);
 
 /// Returns whether, after this error of `store_outputs`, the command has
 /// written an output that is not in the store.
-bool leaves_unstored(const error& x);
+bool left_outputs_unstored(const error& x);
 
 /// Uploads files and attaches their tree to the attempt.
 result<stored_files>
-store_and_attach(const file_access& how, const attempt_place& at,
+store_and_attach(const file_access& how, const attempt_context& at,
                  const std::vector<scanned_file>& files, bool is_checkpoint);
 
 /// Returns how to scan the files of an attempt.
-scan_rules rules_for(const attempt_place& at);
+scan_rules scan_rules_for(const attempt_context& at);
 
 /// Stores a file or folder as the attempt's next checkpoint.
 result<proto::StoredTree> store_checkpoint(const file_access& how,
-                                           const attempt_place& at,
+                                           const attempt_context& at,
                                            const std::filesystem::path& from);
 
 } // namespace coppice

@@ -61,7 +61,7 @@ result<sorted_marks> read_marks(const file_access& how,
   } while (!token.empty());
   // Read the tables after listing the bucket, because a mark is recorded in the
   // tables before it is written to the bucket.
-  auto state = ask_store(how, {});
+  auto state = query_store(how, {});
   if (!state)
     return state.error();
   return sort_marks(names, state.value().head(), number, marks_now_ms());
@@ -122,7 +122,7 @@ result<> delete_orphans(const file_access& how, const proto::Bucket& bucket,
       orphans.insert(key);
       request.add_find(x->id());
     }
-  auto rows = ask_store(how, std::move(request));
+  auto rows = query_store(how, std::move(request));
   if (!rows)
     return rows.error();
   // Ignore the bucket number: two entries may be the same bucket at different
@@ -160,7 +160,7 @@ result<> clean_bucket(const file_access& how, const proto::Bucket& bucket,
 result<>
 mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
              const std::function<bool(const proto::Bucket&)>& is_wanted) {
-  auto state = ask_store(how, {});
+  auto state = query_store(how, {});
   if (!state)
     return state.error();
   result<> out = ok();
@@ -208,7 +208,7 @@ result<> delete_erased(const file_access& how, const proto::FilesHead& head,
   return ok();
 }
 
-result<> clean_buckets(const file_access& how, bool former_too) {
+result<> clean_buckets(const file_access& how, bool includes_former_folders) {
   auto began = read_store(how);
   if (!began)
     return began.error();
@@ -224,7 +224,8 @@ result<> clean_buckets(const file_access& how, bool former_too) {
   for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
        ++number) {
     auto& bucket = bucket_in(head, number);
-    if (bucket.owner() != head.owner() && !(former_too && keeps_marks))
+    if (bucket.owner() != head.owner()
+        && !(includes_former_folders && keeps_marks))
       continue;
     if (auto okay = clean_bucket(how, bucket, number, close.least_ticket_ms());
         !okay && (out || out.error().code != ec::conflict))

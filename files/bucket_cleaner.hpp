@@ -32,6 +32,6 @@ result<> delete_erased(const file_access& how, const proto::FilesHead& head,
 ///                                before it was restored.
 /// @returns `conflict` if another cluster uses a bucket's folder, where nothing
 ///          is deleted then.
-result<> clean_buckets(const file_access& how, bool former_too);
+result<> clean_buckets(const file_access& how, bool includes_former_folders);
 
 } // namespace coppice

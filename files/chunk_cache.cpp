@@ -33,7 +33,7 @@ std::optional<std::string> chunk_cache::get(const std::string& id) {
 }
 
 void chunk_cache::put(const std::string& id, std::string_view data) {
-  if (!is_object_id(id) || touch(id) || !give_way(floor_ + data.size()))
+  if (!is_object_id(id) || touch(id) || !evict_until_free(floor_ + data.size()))
     return;
   auto path = dir_ / id;
   unique_fd file{
@@ -45,7 +45,7 @@ void chunk_cache::put(const std::string& id, std::string_view data) {
     erase(id);
 }
 
-bool chunk_cache::give_way(uint64_t bytes) {
+bool chunk_cache::evict_until_free(uint64_t bytes) {
   auto free = free_bytes_in(dir_);
   if (free >= bytes)
     return true;

@@ -49,7 +49,7 @@ public:
 
   /// Evicts objects until the disk has *bytes* free.
   /// @returns Whether that much space is free.
-  bool give_way(uint64_t bytes);
+  bool evict_until_free(uint64_t bytes);
 
   /// Waits until no other thread is downloading, so that the pieces of a job
   /// share one transfer. The returned lock is not held if the caller is

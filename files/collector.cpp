@@ -33,7 +33,7 @@ result<uint32_t> mark_group(const file_access& how, const std::string& group,
   proto::Request request;
   request.mutable_file_marks()->set_group(group);
   for (;;) {
-    auto reply = ask_one(how, request);
+    auto reply = send_one_request(how, request);
     if (!reply)
       return reply.error();
     auto& x = reply.value().file_marks();
@@ -68,8 +68,8 @@ bool is_due_at(const proto::FileObject& x, const store_state& began) {
 /// Returns commands that mark objects as used or unused. Skips the objects
 /// whose state would not change.
 std::vector<proto::SweepFilesCommand>
-judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
-              const store_state& began) {
+plan_sweep_commands(const proto::SweepFilesReply& xs, const tree_marks& marks,
+                    const store_state& began) {
   std::vector<proto::SweepFilesCommand> out;
   batch_room room{sweep_limit};
   for (auto& x : xs.objects()) {
@@ -87,7 +87,7 @@ judge_objects(const proto::SweepFilesReply& xs, const tree_marks& marks,
 
 /// Makes the store reject old upload tickets, so that a chunk with an old
 /// ticket and no row can safely be deleted.
-result<> close_tickets(const file_access& how, store_state& began) {
+result<> expire_tickets(const file_access& how, store_state& began) {
   if (began.head.buckets().empty() && began.head.last_chunk() == 0
       && !began.takes_parts)
     return ok();
@@ -103,7 +103,7 @@ result<> sweep_kind(const file_access& how, object_kind kind,
   proto::SweepFilesRequest request;
   request.set_loose_after(std::string(1, static_cast<char>(kind)));
   for (;;) {
-    auto loose = ask_store(how, request);
+    auto loose = query_store(how, request);
     if (!loose)
       return loose.error();
     auto& xs = *loose.value().mutable_objects();
@@ -111,7 +111,7 @@ result<> sweep_kind(const file_access& how, object_kind kind,
       xs.RemoveLast();
     if (xs.empty())
       return ok();
-    for (auto& command : judge_objects(loose.value(), marks, began))
+    for (auto& command : plan_sweep_commands(loose.value(), marks, began))
       if (auto okay = change_store(how, std::move(command)); !okay)
         return okay;
     // Delete erased objects from buckets right away. Whatever this misses is
@@ -134,7 +134,7 @@ result<> collect_files(const file_access& how) {
   auto marks = mark_all(how);
   if (!marks)
     return marks.error();
-  if (auto okay = close_tickets(how, began.value()); !okay)
+  if (auto okay = expire_tickets(how, began.value()); !okay)
     return okay;
   for (auto kind : {object_kind::tree, object_kind::page, object_kind::chunk})
     if (auto okay = sweep_kind(how, kind, marks.value(), began.value()); !okay)

@@ -18,7 +18,8 @@ result<std::vector<proto::Reply>> ask_all(const file_access& how,
   return out;
 }
 
-result<proto::Reply> ask_one(const file_access& how, proto::Request x) {
+result<proto::Reply> send_one_request(const file_access& how,
+                                      proto::Request x) {
   std::vector<proto::Request> xs;
   xs.push_back(std::move(x));
   auto out = ask_all(how, std::move(xs));

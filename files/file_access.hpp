@@ -19,13 +19,13 @@ class environment_shelf;
 
 /// Sends requests to the cluster in order, a few at a time, and blocks until
 /// each has a reply or an error.
-using file_asker
+using file_request_sender
   = std::function<std::vector<proto::Reply>(std::vector<proto::Request>)>;
 
 /// How a client or node reaches the file store. All functions that take it
 /// block, and resume where they stopped if they are retried after an error.
 struct file_access {
-  file_asker ask;
+  file_request_sender ask;
   /// The option `files.keys`. Without it, managers relay what is in buckets.
   std::filesystem::path keys{};
   /// Null except on workers.
@@ -56,7 +56,7 @@ struct file_access {
 result<std::vector<proto::Reply>> ask_all(const file_access& how,
                                           std::vector<proto::Request> xs);
 
-result<proto::Reply> ask_one(const file_access& how, proto::Request x);
+result<proto::Reply> send_one_request(const file_access& how, proto::Request x);
 
 /// Returns whether an error is transient, so that a retry may succeed.
 bool may_pass(const error& x);

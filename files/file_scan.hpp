@@ -53,7 +53,7 @@ file_stamp stamp_of(const struct stat& x);
 bool restore_attributes(int fd, const proto::FileEntry& x);
 
 /// The prefix of a growing file that is already in the store.
-struct stored_head {
+struct stored_prefix {
   uint64_t bytes() const {
     return uint64_t{chunk_bytes} * chunks.size();
   }
@@ -77,7 +77,7 @@ struct scanned_file {
   bool may_grow = false;
 
   /// If set, *from* is a copy with a hole in place of this prefix.
-  std::shared_ptr<stored_head> head{};
+  std::shared_ptr<stored_prefix> head{};
   /// Optional files are uploaded last, so that they cannot use up the space for
   /// required ones.
   bool is_optional = false;

@@ -66,7 +66,7 @@ private:
     for (std::string after;;) {
       auto request = folder_request(from_, folder);
       request.mutable_folder()->set_after(after);
-      auto reply = ask_one(how_, std::move(request));
+      auto reply = send_one_request(how_, std::move(request));
       if (!reply)
         return reply.error();
       auto& x = *reply.value().mutable_folder();

@@ -89,9 +89,9 @@ result<proto::FolderReply> list_entries(unique_fd fd,
   proto::FolderReply out;
   // NOLINTNEXTLINE(concurrency-mt-unsafe): nobody else has this stream.
   while (auto* found = ::readdir(dir.get())) {
-    if (std::string name = found->d_name; name > x.after() && name != "."
-                                          && name != ".."
-                                          && !(hides && is_nodes_own(name)))
+    if (std::string name = found->d_name;
+        name > x.after() && name != "." && name != ".."
+        && !(hides && is_internal_entry(name)))
       names.insert(std::move(name));
     if (names.size() > most_names) {
       names.erase(std::prev(names.end()));
@@ -136,7 +136,7 @@ result<proto::FolderReply> read_data(const unique_fd& fd, uid_t owner,
 
 } // namespace
 
-bool is_nodes_own(std::string_view name) {
+bool is_internal_entry(std::string_view name) {
   return name == ".script" || name == "checkpoint-wanted"
          || name.starts_with(".coppice-");
 }

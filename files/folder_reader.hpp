@@ -23,7 +23,7 @@ inline constexpr auto unstored_entry = ".coppice-outputs";
 
 /// Returns whether the node has put the entry *name* into the folder of an
 /// attempt for its own use.
-bool is_nodes_own(std::string_view name);
+bool is_internal_entry(std::string_view name);
 
 /// Answers a request from an attempt's folder. Follows no links. Reads only
 /// files that belong to the folder's owner, unless that is the node's user.

@@ -18,16 +18,16 @@ namespace {
 
 /// Limit for one fetch. No batch of pages, or of chunks from a valid manifest,
 /// is that large.
-constexpr uint64_t most_read_bytes = uint64_t{256} << 20;
+constexpr uint64_t max_fetch_bytes = uint64_t{256} << 20;
 
 /// No valid tree has this many pages.
-constexpr size_t most_pages = 4'096;
+constexpr size_t max_tree_pages = 4'096;
 
 /// Maximum bucket calls that a manager makes for one request, so that it
 /// answers in time.
-constexpr size_t most_relayed = 64;
+constexpr size_t max_relayed_calls = 64;
 
-error senseless_reply() {
+error unexpected_store_reply() {
   return {ec::protocol_violation, "the store of files sent something else"};
 }
 
@@ -44,7 +44,7 @@ bool is_read_directly(const proto::ReadFilesRequest& asked,
 result<s3::call> call_to_get(const proto::ReadFilesReply& from,
                              const proto::FileObject& x) {
   if (x.bucket() > static_cast<uint32_t>(from.head().buckets_size()))
-    return senseless_reply();
+    return unexpected_store_reply();
   auto& bucket = from.head().buckets(static_cast<int>(x.bucket() - 1));
   s3::call out{.bucket = bucket, .target = s3::key_of(bucket, x)};
   auto& now = from.current();
@@ -100,7 +100,7 @@ private:
       auto& ranges = asked[i].read_files().ranges();
       auto& response = replies.value()[i].read_files();
       if (response.objects_size() != ranges.size())
-        return senseless_reply();
+        return unexpected_store_reply();
       for (auto j = 0; j < ranges.size(); ++j)
         if (auto okay = take(ranges[j], response, j); !okay)
           return okay;
@@ -119,7 +119,7 @@ private:
       *row->second.mutable_sums() = x.sums();
       bytes_ += x.size();
     }
-    if (bytes_ > most_read_bytes || x.size() != row->second.size()
+    if (bytes_ > max_fetch_bytes || x.size() != row->second.size()
         || range.offset() + x.data().size() > x.size())
       return object_is_damaged(range.id());
     if (is_read_directly(blank_, response.head(), x)) {
@@ -237,7 +237,7 @@ read_manifests(const file_access& how, const std::vector<std::string>& trees) {
   for (auto& x : roots.value())
     ids.insert(ids.end(), x.pages().begin(), x.pages().end());
   // A tree may name the same page again and again.
-  if (ids.size() > trees.size() + most_pages)
+  if (ids.size() > trees.size() + max_tree_pages)
     return too_many_files();
   std::vector<std::string> pages;
   for (auto at = ids.begin(); at != ids.end();) {
@@ -313,7 +313,7 @@ result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
       object.set_data(std::move(data.value()));
     } else if (object.bucket() == 0) {
       object.mutable_data()->resize(std::min<size_t>(n, object.data().size()));
-    } else if (n > 0 && calls.size() < most_relayed) {
+    } else if (n > 0 && calls.size() < max_relayed_calls) {
       auto call = call_to_get(reply, object);
       if (!call)
         return call.error();

@@ -19,13 +19,13 @@ namespace {
 /// Clients split trees up to this size into the same small chunks as the HTTP
 /// API. An input then has the same id whoever uploads it, which idempotency
 /// keys and definitions rely on.
-constexpr uint64_t finely_cut_bytes = uint64_t{256} << 20;
+constexpr uint64_t max_small_chunked_tree_bytes = uint64_t{256} << 20;
 
 /// Maximum tries to send a chunk in parts. The parts are lost if the leader
 /// changes before the chunk is committed.
-constexpr int most_part_rounds = 3;
+constexpr int max_part_rounds = 3;
 
-uint64_t draw_upload() {
+uint64_t random_upload_number() {
   std::random_device source;
   return uint64_t{source()} << 32 | source() | 1;
 }
@@ -34,7 +34,7 @@ uint64_t draw_upload() {
 
 object_writer::object_writer(const file_access& how)
   : how_(&how),
-    upload_(draw_upload()) {
+    upload_(random_upload_number()) {
   // nop
 }
 
@@ -112,15 +112,16 @@ object_writer::send_in_parts(const std::vector<proto::FileObject>& xs) const {
   for (auto round = 1;; ++round) {
     auto parts = ask(part_requests(xs));
     auto done = parts ? send(rows) : parts.error();
-    if (done || done.error().code != ec::not_found || round == most_part_rounds)
+    if (done || done.error().code != ec::not_found || round == max_part_rounds)
       return done;
   }
 }
 
 uint32_t object_writer::chunk_bytes(uint64_t tree_bytes) const {
-  auto is_large = writes_to_bucket()
-                  || (terms_.takes_parts()
-                      && (how_->is_node || tree_bytes > finely_cut_bytes));
+  auto is_large
+    = writes_to_bucket()
+      || (terms_.takes_parts()
+          && (how_->is_node || tree_bytes > max_small_chunked_tree_bytes));
   return is_large ? large_chunk_bytes : max_message_data;
 }
 

@@ -40,7 +40,7 @@ private:
     proto::Request request;
     request.mutable_outputs()->set_id(id);
     do {
-      auto reply = ask_one(how_, request);
+      auto reply = send_one_request(how_, request);
       if (!reply)
         return reply.error();
       auto& x = reply.value().outputs();
@@ -68,7 +68,7 @@ private:
   }
 
   result<> send() {
-    auto reply = ask_one(how_, request_);
+    auto reply = send_one_request(how_, request_);
     request_.mutable_remove_outputs()->clear_tasks();
     return reply ? result<>{ok()} : reply.error();
   }

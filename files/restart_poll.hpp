@@ -14,7 +14,7 @@ namespace coppice {
 /// Finds out which restart files a command is writing. Blocks on the disk.
 class restart_poll {
 public:
-  restart_poll(attempt_place at, proto::TaskFiles files, pid_t main_process)
+  restart_poll(attempt_context at, proto::TaskFiles files, pid_t main_process)
     : at_(std::move(at)),
       files_(std::move(files)),
       main_process_(main_process) {}
@@ -24,7 +24,7 @@ public:
   std::vector<std::string> find_busy();
 
 private:
-  attempt_place at_;
+  attempt_context at_;
 
   proto::TaskFiles files_;
 

@@ -51,10 +51,10 @@ result<> add_source(const std::filesystem::path& top,
   return ok();
 }
 
-result<scanned_files> scan_patterns(const attempt_place& at,
+result<scanned_files> scan_patterns(const attempt_context& at,
                                     const proto::TaskFiles& files,
                                     bool are_outputs) {
-  auto rules = rules_for(at);
+  auto rules = scan_rules_for(at);
   rules.top = {at.working_folder, work_entry};
   rules.follows = false;
   // `rules.excludes` cannot be used: it would be matched against paths that
@@ -94,7 +94,7 @@ result<scanned_files> scan_patterns(const attempt_place& at,
 /// Lists the parent folders and links of the patterns, without their contents.
 /// Programs create these on a fresh start, and expect them to exist when they
 /// resume.
-result<scanned_files> scan_parents(const attempt_place& at,
+result<scanned_files> scan_parents(const attempt_context& at,
                                    const proto::TaskFiles& files) {
   std::error_code ignored;
   auto top = std::filesystem::weakly_canonical(at.working_folder, ignored);
@@ -109,7 +109,7 @@ result<scanned_files> scan_parents(const attempt_place& at,
             std::ignore
               = add_source(top, top / x.name, sources); // It may lead out.
     }
-  auto rules = rules_for(at);
+  auto rules = scan_rules_for(at);
   rules.top = {at.working_folder, work_entry};
   rules.follows = false;
   rules.enters_folders = false;
@@ -151,7 +151,7 @@ bool is_restart_file(const scanned_file& x) {
 
 } // namespace
 
-result<scanned_files> scan_restart_files(const attempt_place& at,
+result<scanned_files> scan_restart_files(const attempt_context& at,
                                          const proto::TaskFiles& files,
                                          bool adds_outputs) {
   auto own = scan_patterns(at, files, false);
@@ -203,14 +203,14 @@ file_stamps stamps_of(const scanned_files& xs) {
 }
 
 std::vector<std::string>
-find_unwritten_outputs(const attempt_place& at,
+find_unwritten_outputs(const attempt_context& at,
                        const std::vector<std::string>& patterns) {
   // The times of files are coarse, and the start is recorded a little late.
   auto since_ns = (at.started_ms - 500) * 1'000'000;
   std::vector<std::string> out;
   for (auto& pattern : patterns) {
-    auto found
-      = scan_files(find_sources(at.working_folder, pattern, {}), rules_for(at));
+    auto found = scan_files(find_sources(at.working_folder, pattern, {}),
+                            scan_rules_for(at));
     if (found && std::ranges::none_of(found.value().files, [&](auto& x) {
           return x.entry.kind() == proto::FileEntry::FILE
                  && x.entry.written_ns() >= since_ns;

@@ -18,7 +18,7 @@ using scanned_files = std::vector<scanned_file>;
 
 /// Lists the restart files by their paths in a checkpoint.
 /// @param adds_outputs Also lists the outputs so far, as `is_optional`.
-result<scanned_files> scan_restart_files(const attempt_place& at,
+result<scanned_files> scan_restart_files(const attempt_context& at,
                                          const proto::TaskFiles& files,
                                          bool adds_outputs);
 
@@ -34,7 +34,7 @@ file_stamps stamps_of(const scanned_files& xs);
 
 /// Returns the output patterns that match no file written by this attempt.
 std::vector<std::string>
-find_unwritten_outputs(const attempt_place& at,
+find_unwritten_outputs(const attempt_context& at,
                        const std::vector<std::string>& patterns);
 
 } // namespace coppice

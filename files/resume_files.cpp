@@ -37,7 +37,8 @@ constexpr int max_captures = 5;
 /// Disk space that the copies leave to the commands.
 constexpr uint64_t spare_bytes = uint64_t{64} << 20;
 
-result<> check_room(const std::filesystem::path& dir, uint64_t bytes) {
+result<> check_free_disk_space(const std::filesystem::path& dir,
+                               uint64_t bytes) {
   std::error_code err;
   auto free = std::filesystem::space(dir, err).available;
   if (err || bytes + spare_bytes <= free)
@@ -59,7 +60,7 @@ result<> make_empty_folder(const std::filesystem::path& dir) {
 
 /// Copies the file of *x* to *to*, and points *x* at the copy.
 result<> replace_by_copy(scanned_file& x, const std::filesystem::path& to,
-                         const command_holder& hold) {
+                         const command_freezer& hold) {
   auto hole = copy_scanned(
     x, to, [&] { hold(true); }, x.head ? x.head->bytes() : 0);
   if (!hole)
@@ -75,7 +76,7 @@ result<> replace_by_copy(scanned_file& x, const std::filesystem::path& to,
 
 } // namespace
 
-resume_files::resume_files(attempt_place at, proto::TaskFiles files,
+resume_files::resume_files(attempt_context at, proto::TaskFiles files,
                            uint64_t initial_digest)
   : at_(std::move(at)),
     files_(std::move(files)),
@@ -116,7 +117,7 @@ result<> resume_files::check_fit(const file_access& how,
 }
 
 resume_files::saved resume_files::save_running(const file_access& how,
-                                               const command_holder& hold) {
+                                               const command_freezer& hold) {
   return save_what_fits(how, [&](bool adds_outputs) -> saved {
     if (auto now = scan(adds_outputs);
         now
@@ -180,12 +181,12 @@ result<resume_files::listing> resume_files::scan(bool adds_outputs) const {
   return scan_restart_files(at_, files_, adds_outputs);
 }
 
-result<resume_files::listing> resume_files::capture(const command_holder& hold,
+result<resume_files::listing> resume_files::capture(const command_freezer& hold,
                                                     capture_rules rules) {
-  auto out = copy_moment(hold, rules);
+  auto out = copy_snapshot(hold, rules);
   for (auto i = 1; i < max_captures && !out && out.error().code == ec::conflict;
        ++i)
-    out = copy_moment(hold, rules);
+    out = copy_snapshot(hold, rules);
   if (std::error_code ignored; !out)
     std::filesystem::remove_all(copies_, ignored);
   hold(false);
@@ -195,7 +196,7 @@ result<resume_files::listing> resume_files::capture(const command_holder& hold,
 // Freezing the command only makes success likely. The snapshot is known to be
 // consistent because all stamps are the same before and after the copy.
 result<resume_files::listing>
-resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
+resume_files::copy_snapshot(const command_freezer& hold, capture_rules rules) {
   if (auto made = make_empty_folder(copies_); !made)
     return made.error();
   hold(true);
@@ -221,7 +222,7 @@ resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
     to_copy.push_back(&x);
     bytes += x.entry.size() - (x.head ? x.head->bytes() : 0);
   }
-  auto done = check_room(copies_, bytes);
+  auto done = check_free_disk_space(copies_, bytes);
   for (size_t i = 0; done && i < to_copy.size(); ++i)
     done = replace_by_copy(*to_copy[i], copies_ / std::to_string(i), hold);
   if (!done)
@@ -234,7 +235,7 @@ resume_files::copy_moment(const command_holder& hold, capture_rules rules) {
   return out;
 }
 
-std::shared_ptr<stored_head>
+std::shared_ptr<stored_prefix>
 resume_files::head_of(const scanned_file& x) const {
   auto& path = x.entry.path();
   auto* before = find_entry(stored_, path);
@@ -244,8 +245,8 @@ resume_files::head_of(const scanned_file& x) const {
     return nullptr;
   // The last chunk may not have been full.
   auto& ids = before->chunks();
-  return std::make_shared<stored_head>(
-    stored_head{x.from, {ids.begin(), ids.end() - 1}, before->chunk_bytes()});
+  return std::make_shared<stored_prefix>(
+    stored_prefix{x.from, {ids.begin(), ids.end() - 1}, before->chunk_bytes()});
 }
 
 void resume_files::add_stored_chunks(scanned_file& x) const {

@@ -17,7 +17,7 @@ namespace coppice {
 
 /// Called with true to freeze a command for a few more seconds, or with false
 /// to let it continue.
-using command_holder = std::function<void(bool)>;
+using command_freezer = std::function<void(bool)>;
 
 /// Saves checkpoints for `--resume`: a command's restart files and, if the
 /// store accepts them, its outputs so far. All functions block, and only
@@ -35,7 +35,7 @@ public:
 
   /// @param initial_digest Restart files with this digest are not saved; see
   ///                       `FolderRecord`.
-  resume_files(attempt_place at, proto::TaskFiles files,
+  resume_files(attempt_context at, proto::TaskFiles files,
                uint64_t initial_digest = 0);
 
   /// Records the current files as already saved.
@@ -48,7 +48,7 @@ public:
   /// has changed since the last save. The command is frozen while changed files
   /// are copied.
   /// @returns `conflict` if the files change even while the command is frozen.
-  saved save_running(const file_access& how, const command_holder& hold);
+  saved save_running(const file_access& how, const command_freezer& hold);
 
   /// Saves what a command has left, unless it has changed nothing.
   saved save_ended(const file_access& how);
@@ -82,20 +82,21 @@ private:
 
   /// Returns a snapshot of the files that stays valid while the command
   /// continues.
-  result<listing> capture(const command_holder& hold, capture_rules rules);
+  result<listing> capture(const command_freezer& hold, capture_rules rules);
 
-  result<listing> copy_moment(const command_holder& hold, capture_rules rules);
+  result<listing> copy_snapshot(const command_freezer& hold,
+                                capture_rules rules);
 
   /// Reuses the stored chunk ids of an unchanged output, so that it is not read
   /// again.
   void add_stored_chunks(scanned_file& x) const;
 
   /// Returns the part of a file that needs no copy if the file has only grown.
-  std::shared_ptr<stored_head> head_of(const scanned_file& x) const;
+  std::shared_ptr<stored_prefix> head_of(const scanned_file& x) const;
 
   saved store(const file_access& how, listing xs, bool adds_outputs);
 
-  attempt_place at_;
+  attempt_context at_;
 
   proto::TaskFiles files_;
 

@@ -7,11 +7,11 @@
 
 namespace coppice {
 
-result<proto::SweepFilesReply> ask_store(const file_access& how,
-                                         proto::SweepFilesRequest x) {
+result<proto::SweepFilesReply> query_store(const file_access& how,
+                                           proto::SweepFilesRequest x) {
   proto::Request request;
   *request.mutable_sweep_files() = std::move(x);
-  auto reply = ask_one(how, std::move(request));
+  auto reply = send_one_request(how, std::move(request));
   if (!reply)
     return reply.error();
   return std::move(*reply.value().mutable_sweep_files());
@@ -20,7 +20,7 @@ result<proto::SweepFilesReply> ask_store(const file_access& how,
 result<> change_store(const file_access& how, proto::SweepFilesCommand x) {
   proto::SweepFilesRequest request;
   *request.mutable_change() = std::move(x);
-  auto reply = ask_store(how, std::move(request));
+  auto reply = query_store(how, std::move(request));
   return reply ? result<>{ok()} : reply.error();
 }
 
@@ -28,8 +28,8 @@ result<store_state> read_store(const file_access& how) {
   // Send an empty command first, which brings the state time up to date.
   proto::Request nothing;
   nothing.mutable_store_files();
-  auto terms = ask_one(how, std::move(nothing));
-  auto state = terms ? ask_store(how, {}) : terms.error();
+  auto terms = send_one_request(how, std::move(nothing));
+  auto state = terms ? query_store(how, {}) : terms.error();
   if (!state)
     return state.error();
   return store_state{state.value().now_ms(),

@@ -11,8 +11,8 @@
 
 namespace coppice {
 
-result<proto::SweepFilesReply> ask_store(const file_access& how,
-                                         proto::SweepFilesRequest x);
+result<proto::SweepFilesReply> query_store(const file_access& how,
+                                           proto::SweepFilesRequest x);
 
 result<> change_store(const file_access& how, proto::SweepFilesCommand x);
 

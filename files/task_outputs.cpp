@@ -19,7 +19,7 @@ namespace coppice {
 namespace {
 
 /// Longer lists of items are stored, so that the spec fits under any limit.
-constexpr size_t most_listed_bytes = size_t{16} << 10;
+constexpr size_t max_inline_items_bytes = size_t{16} << 10;
 
 /// Trees are read in batches of about this many files.
 constexpr uint64_t files_at_once = 10'000;
@@ -60,7 +60,7 @@ private:
     proto::Request request;
     request.mutable_outputs()->set_id(id);
     do {
-      auto reply = ask_one(how_, request);
+      auto reply = send_one_request(how_, request);
       if (!reply)
         return reply.error();
       auto& x = reply.value().outputs();
@@ -154,7 +154,8 @@ result<> split_by_files(const file_access& how, const manifest& xs,
                      + " is a link, and a piece needs a file"};
   if (auto okay = check_items(out); !okay)
     return error{ec::invalid_argument, "the name of a file is not UTF-8"};
-  return out.ByteSizeLong() > most_listed_bytes ? store_items(how, out) : ok();
+  return out.ByteSizeLong() > max_inline_items_bytes ? store_items(how, out)
+                                                     : ok();
 }
 
 /// Splits a path below *folder* into a piece and the rest; both are empty for

@@ -13,25 +13,25 @@ namespace {
 
 /// How long a stalled transfer is retried. After that, another node fetches the
 /// inputs, or a newer checkpoint replaces this one.
-constexpr auto transfer_patience = std::chrono::seconds{20};
+constexpr auto transfer_stall_timeout = std::chrono::seconds{20};
 
 /// How long the final checkpoint is retried without progress. After that,
 /// resuming from an older one is better than waiting.
-constexpr auto last_checkpoint_patience = std::chrono::minutes{10};
+constexpr auto last_checkpoint_timeout = std::chrono::minutes{10};
 
-constexpr auto transfer_pause = std::chrono::seconds{2};
+constexpr auto transfer_retry_delay = std::chrono::seconds{2};
 
 /// Longer, because each retry reads all outputs again.
-constexpr auto full_store_pause = std::chrono::seconds{15};
+constexpr auto full_store_retry_delay = std::chrono::seconds{15};
 
 constexpr int max_store_races = 3;
 
 } // namespace
 
 void transfer_retries::progress(uint64_t bytes) {
-  if (bytes <= most_bytes_)
+  if (bytes <= max_bytes_done_)
     return;
-  most_bytes_ = bytes;
+  max_bytes_done_ = bytes;
   stuck_since_.reset();
 }
 
@@ -50,13 +50,13 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
     is_repeated = may_pass(why) || why.code == ec::fenced;
   else if (is_last_)
     is_repeated
-      = may_pass(why) && now < *stuck_since_ + last_checkpoint_patience;
+      = may_pass(why) && now < *stuck_since_ + last_checkpoint_timeout;
   else
-    is_repeated
-      = may_pass(why) && !is_full && now < *stuck_since_ + transfer_patience;
+    is_repeated = may_pass(why) && !is_full
+                  && now < *stuck_since_ + transfer_stall_timeout;
   if (!is_repeated)
     return std::nullopt;
-  return is_full ? full_store_pause : transfer_pause;
+  return is_full ? full_store_retry_delay : transfer_retry_delay;
 }
 
 bool transfer_retries::pause_after(const error& why,

@@ -47,7 +47,7 @@ private:
 
   bool is_last_;
 
-  uint64_t most_bytes_ = 0;
+  uint64_t max_bytes_done_ = 0;
 
   /// Time of the first failure since the transfer last made new progress.
   std::optional<time_point> stuck_since_;

@@ -86,7 +86,8 @@ private:
 
   /// Reads a chunk of the already stored prefix from the original file, and
   /// checks by its hash that it has not changed.
-  result<proto::FileObject> cut_head(const scanned_file& x, stored_head& head) {
+  result<proto::FileObject> cut_head(const scanned_file& x,
+                                     stored_prefix& head) {
     if (offset_ == 0)
       open(head.file);
     auto data = read_part(file_.get(), offset_, chunk_bytes_, head.file);

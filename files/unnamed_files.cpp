@@ -39,7 +39,7 @@ bool is_accounted_for(const proto::TaskFiles& files, const std::string& path) {
   auto is_shared = files.inputs().empty() && files.outputs().empty()
                    && files.resume().empty();
   return is_excluded("__pycache__", path)
-         || (is_shared && (is_nodes_own(path) || path == checkpoint_entry))
+         || (is_shared && (is_internal_entry(path) || path == checkpoint_entry))
          || std::ranges::any_of(files.outputs(),
                                 [&](auto& x) { return is_selected(x, path); })
          || std::ranges::any_of(files.excludes(),

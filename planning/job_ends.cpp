@@ -18,7 +18,8 @@ constexpr uint32_t max_searched_pieces = 100'000;
 
 /// Returns why a distributed job has no result; empty if no piece produced one.
 /// The state machine reads only as many pieces as fit into a result list.
-std::string find_loss(const table_view& view, const id_range& pieces) {
+std::string why_result_is_missing(const table_view& view,
+                                  const id_range& pieces) {
   if (pieces.count > max_searched_pieces)
     return "the job has too many pieces for a list of their results";
   for (uint32_t i = 0; i < pieces.count; ++i) {
@@ -49,7 +50,7 @@ job_end_reader end_reader(const table_view& view, const id_range& jobs) {
                 to_string(id)};
     if (out.result.empty() && out.result_lost.empty() && row->has_job()
         && !row->job().flow())
-      out.result_lost = find_loss(view, parts_of(id, *row));
+      out.result_lost = why_result_is_missing(view, parts_of(id, *row));
     return out;
   };
 }

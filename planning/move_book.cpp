@@ -20,15 +20,15 @@ constexpr size_t leases_per_ms = 10;
 
 /// A younger attempt is not preempted: it may soon end by itself, or may not be
 /// able to save a checkpoint yet.
-constexpr int64_t least_run_ms = 5'000;
+constexpr int64_t min_run_before_preemption_ms = 5'000;
 
 /// If a preempted attempt overruns its stop timeout by this much, another
 /// attempt is preempted instead.
-constexpr int64_t move_patience_ms = 30'000;
+constexpr int64_t preemption_grace_ms = 30'000;
 
 /// An attempt that overruns its stop timeout by this much can be preempted
 /// again, since its node may have restarted and lost the request.
-constexpr int64_t move_memory_ms = 120'000;
+constexpr int64_t preemption_retry_ms = 120'000;
 
 } // namespace
 
@@ -70,17 +70,18 @@ move_book::weigh(const table_view& view, const attempt_key& key,
               now_ms - row.leased_ms(),
               row.was_preempted(),
               lease.stopping.has_value()};
-  if (!lease.started || out.stake_ms < least_run_ms || row.stays()
-      || !lease.checkpoint_refused.empty())
+  if (!lease.started || out.lost_work_ms < min_run_before_preemption_ms
+      || row.stays() || !lease.checkpoint_refused.empty())
     return std::nullopt;
   auto spec = specs_.read(view, key.task).value_or(proto::TaskSpec{});
   if (resumes(spec.exec())) {
     auto since_write = now_ms + row.changed_shift_ms() - lease.written_ms;
-    out.stake_ms = saves_when_stopped(spec)
-                     ? 0
-                     : std::clamp<int64_t>(since_write, 0, out.stake_ms);
+    out.lost_work_ms
+      = saves_when_stopped(spec)
+          ? 0
+          : std::clamp<int64_t>(since_write, 0, out.lost_work_ms);
   } else if (get_checkpoint(view, key.task)) {
-    out.stake_ms
+    out.lost_work_ms
       = 1; // No work is lost, but its next checkpoint may be far off.
   }
   auto told = told_.find(key);
@@ -88,8 +89,8 @@ move_book::weigh(const table_view& view, const attempt_key& key,
     return out;
   auto late
     = now_ms - told->second - to_milliseconds(spec.timeouts().stop()).count();
-  out.is_leaving |= late < move_patience_ms || !lease.transfer.empty();
-  if (!out.is_leaving && late < move_memory_ms)
+  out.is_leaving |= late < preemption_grace_ms || !lease.transfer.empty();
+  if (!out.is_leaving && late < preemption_retry_ms)
     return std::nullopt;
   return out;
 }

@@ -12,14 +12,14 @@ namespace coppice {
 namespace {
 
 /// Number of tasks that one step reads.
-constexpr size_t max_reviewed_rules = 500;
+constexpr size_t max_scanned_rules = 500;
 
 constexpr task_id after_all_tasks{std::numeric_limits<uint32_t>::max(), 0, 0};
 
 } // namespace
 
-bool is_due_to_lift(const proto::NodeRule& x, const node_rule_info& info,
-                    int64_t now_ms) {
+bool should_lift_rule(const proto::NodeRule& x, const node_rule_info& info,
+                      int64_t now_ms) {
   auto is_over = now_ms >= x.until_ms();
   // Keep waiting for a busy node: on any other, the whole command would rerun.
   if (x.is_wanted())
@@ -36,14 +36,15 @@ proto::LiftRulesCommand node_rule_review::step(const table_view& view,
                                                int64_t now_ms,
                                                const info_source& info_of) {
   auto ids = get_listed(view, task_list::node_rules, after_, after_all_tasks,
-                        max_reviewed_rules);
-  after_ = ids.size() < max_reviewed_rules ? task_id{} : ids.back();
+                        max_scanned_rules);
+  after_ = ids.size() < max_scanned_rules ? task_id{} : ids.back();
   proto::LiftRulesCommand out;
   for (auto& id : ids) {
     auto row = get_task(view, id).value_or(proto::TaskRow{});
     auto node = get_node(view, row.node_rule().node());
     if (node
-        && !is_due_to_lift(row.node_rule(), info_of(row, node->name()), now_ms))
+        && !should_lift_rule(row.node_rule(), info_of(row, node->name()),
+                             now_ms))
       continue;
     auto& item = *out.add_items();
     assign_ref(*item.mutable_id(), id);

@@ -28,8 +28,8 @@ struct node_rule_info {
 /// Returns whether a rule should be removed, because waiting for a node that
 /// meets it no longer helps.
 /// @param now_ms State time.
-bool is_due_to_lift(const proto::NodeRule& x, const node_rule_info& info,
-                    int64_t now_ms);
+bool should_lift_rule(const proto::NodeRule& x, const node_rule_info& info,
+                      int64_t now_ms);
 
 /// Returns whether any waiting task has a `NodeRule`.
 bool has_node_rules(const table_view& view);

@@ -212,20 +212,20 @@ result<> check_dates(X509* x, int64_t now) {
   auto holder = holder_of(x);
   auto what = holder.name().empty() ? std::string{"the certificate of the CA"}
                                     : "the credential of " + describe(holder);
-  auto here = ", and it is " + minute_of(now) + " here: ";
+  auto here = ", and it is " + format_utc_minute(now) + " here: ";
   if (auto begins = time_of(X509_get0_notBefore(x)); now < begins)
     return error{ec::protocol_violation, what + " is valid from "
-                                           + minute_of(begins) + here
+                                           + format_utc_minute(begins) + here
                                            + "a clock is wrong"};
   if (auto ends = time_of(X509_get0_notAfter(x)); now >= ends)
     return error{ec::protocol_violation,
-                 what + " expired at " + minute_of(ends) + here
+                 what + " expired at " + format_utc_minute(ends) + here
                    + "unless this clock is wrong, it needs a new invitation "
                      "('coppice tls invite')"};
   return ok();
 }
 
-std::string minute_of(int64_t time) {
+std::string format_utc_minute(int64_t time) {
   std::time_t seconds = time / 1'000;
   std::tm parts{};
   ::gmtime_r(&seconds, &parts);

@@ -71,6 +71,6 @@ bool is_signed_by(const certificate& x, const certificate& issuer);
 result<> check_dates(X509* x, int64_t now);
 
 /// Returns "2026-12-20 20:06 UTC".
-std::string minute_of(int64_t time);
+std::string format_utc_minute(int64_t time);
 
 } // namespace coppice::tls

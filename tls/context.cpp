@@ -14,9 +14,9 @@ namespace coppice::tls {
 
 namespace {
 
-context basic_context(int least_version) {
+context basic_context(int min_tls_version) {
   context x{SSL_CTX_new(TLS_method()), SSL_CTX_free};
-  SSL_CTX_set_min_proto_version(x.get(), least_version);
+  SSL_CTX_set_min_proto_version(x.get(), min_tls_version);
   SSL_CTX_set_mode(x.get(), SSL_MODE_ENABLE_PARTIAL_WRITE
                               | SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER
                               | SSL_MODE_RELEASE_BUFFERS);
@@ -28,8 +28,8 @@ context basic_context(int least_version) {
   return x;
 }
 
-bool show_chain(const context& to, const key& secret,
-                const std::vector<certificate>& chain) {
+bool set_certificate_chain(const context& to, const key& secret,
+                           const std::vector<certificate>& chain) {
   auto is_done = SSL_CTX_use_certificate(to.get(), chain.front().get()) == 1
                  && SSL_CTX_use_PrivateKey(to.get(), secret.get()) == 1;
   for (size_t i = 1; is_done && i < chain.size(); ++i)
@@ -74,7 +74,7 @@ void free_sites(void*, void* sites, CRYPTO_EX_DATA*, int, long, void*) {
 
 context cluster_context(const credential& x) {
   auto out = basic_context(TLS1_3_VERSION);
-  show_chain(out, x.secret, chain_of(x));
+  set_certificate_chain(out, x.secret, chain_of(x));
   for (auto& trusted : {x.issuer, x.former})
     if (trusted)
       X509_STORE_add_cert(SSL_CTX_get_cert_store(out.get()), trusted.get());
@@ -87,14 +87,14 @@ context cluster_context(const credential& x) {
   return out;
 }
 
-context stranger_context() {
+context unverified_context() {
   return basic_context(TLS1_3_VERSION);
 }
 
 result<context> web_context(const key& secret,
                             const std::vector<certificate>& chain) {
   auto out = basic_context(TLS1_2_VERSION);
-  if (show_chain(out, secret, chain))
+  if (set_certificate_chain(out, secret, chain))
     return out;
   auto* reason = ERR_reason_error_string(ERR_peek_error());
   ERR_clear_error();

@@ -29,7 +29,7 @@ context cluster_context(const credential& x);
 
 /// Returns the context for joining a cluster. It accepts any certificate, so
 /// the caller must verify the peer.
-context stranger_context();
+context unverified_context();
 
 /// For HTTPS, from TLS 1.2 on.
 /// @param chain Not empty; begins with the certificate for *secret*.

@@ -93,7 +93,7 @@ result<> receive_frame(session& from, google::protobuf::MessageLite& x,
 
 result<proto::Greeting> greet(session& x, deadline end) {
   proto::Greeting greeting;
-  auto done = persist(x, end, [&] { return x.shake_hands(); });
+  auto done = persist(x, end, [&] { return x.do_handshake(); });
   if (done)
     done = receive_frame(x, greeting, end);
   if (!done)
@@ -105,10 +105,10 @@ result<proto::Greeting> greet(session& x, deadline end) {
 
 result<std::string> join(int fd, const proto::Invitation& invitation,
                          proto::JoinRequest request, deadline end) {
-  session x{stranger_context(), fd, join_protocol};
+  session x{unverified_context(), fd, join_protocol};
   invitation.SerializeToString(request.mutable_invitation());
   proto::JoinReply reply;
-  auto done = persist(x, end, [&] { return x.shake_hands(); });
+  auto done = persist(x, end, [&] { return x.do_handshake(); });
   if (done)
     done = check_issuer(x, invitation);
   if (done)

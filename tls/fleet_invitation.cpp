@@ -16,7 +16,7 @@ namespace coppice::tls {
 
 namespace {
 
-constexpr std::chrono::milliseconds longest_fleet_invitation
+constexpr std::chrono::milliseconds max_fleet_invitation_life
   = std::chrono::days{3'650};
 
 std::string seal_of(const credential& by, proto::Invitation x) {
@@ -44,7 +44,7 @@ invite_fleet(const credential& by, const proto::InviteRequest& x,
              const proto::TrustRow& trust, int64_t now) {
   if (auto okay = check_identity(x.holder()); !okay)
     return okay.error();
-  if (x.for_ms() <= 0 || x.for_ms() > longest_fleet_invitation.count())
+  if (x.for_ms() <= 0 || x.for_ms() > max_fleet_invitation_life.count())
     return error{ec::invalid_argument, "a fleet is invited for up to 10 years"};
   proto::Invitation out;
   *out.mutable_holder() = x.holder();
@@ -79,7 +79,7 @@ result<std::string> admit_to_fleet(const credential& by,
   if (is_revoked(trust, holder))
     return refuse("is revoked");
   if (shown.expires_ms() <= when.now)
-    return refuse("expired at " + minute_of(shown.expires_ms()));
+    return refuse("expired at " + format_utc_minute(shown.expires_ms()));
   return grant(
     by, {holder, read_public_key(x.public_key()), {}, when.now, when.validity});
 }

@@ -56,7 +56,7 @@ error explain_failure(unsigned long code) {
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
       return refuse("by the clock of the other end, the credential here has "
                     "expired or is not valid yet; here it is "
-                    + minute_of(wall_clock_ms()));
+                    + format_utc_minute(wall_clock_ms()));
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return explain_certificate(X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, nullptr);
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:

@@ -27,13 +27,13 @@ error refuse_invitation(const std::string& why) {
 
 } // namespace
 
-std::string to_word(const proto::Invitation& x) {
+std::string encode_invitation(const proto::Invitation& x) {
   auto bytes = x.SerializeAsString();
   return std::string{word_prefix}
          + to_base64url(digest(bytes).substr(0, word_check_bytes) + bytes);
 }
 
-result<proto::Invitation> parse_word(std::string_view text) {
+result<proto::Invitation> parse_invitation(std::string_view text) {
   std::string word{text.substr(0, 2 * longest_word)};
   std::erase_if(word, [](char c) {
     return std::string_view{" \t\r\n'\""}.find(c) != std::string_view::npos;

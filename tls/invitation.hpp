@@ -16,11 +16,11 @@ inline constexpr std::chrono::milliseconds invitation_life
   = std::chrono::hours{1};
 
 /// Encodes an invitation as a single word for users to copy.
-std::string to_word(const proto::Invitation& x);
+std::string encode_invitation(const proto::Invitation& x);
 
 /// Decodes an invitation, ignoring whitespace and quotes added by copying.
 /// @returns `invalid_argument`, also if it is cut or mistyped.
-result<proto::Invitation> parse_word(std::string_view text);
+result<proto::Invitation> parse_invitation(std::string_view text);
 
 /// Returns the fingerprint of the public key in *x*, by which an invitation
 /// pins its CA.

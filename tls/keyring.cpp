@@ -26,7 +26,7 @@ std::optional<std::string> distrust(const keyring::contents& x,
                                     const proto::Identity& peer,
                                     uint32_t authority) {
   if (is_revoked(x.trust, peer))
-    return revocation_of(peer);
+    return revocation_message(peer);
   if (authority + (x.own.former ? 1 : 0) < x.own.generation())
     return "the connection of " + describe(peer) + " rests on a former CA";
   return std::nullopt;

@@ -27,7 +27,7 @@ const unsigned char* bytes_of(std::string_view x) {
   return reinterpret_cast<const unsigned char*>(x.data());
 }
 
-unsigned char* room_in(std::string& x) {
+unsigned char* writable_bytes_of(std::string& x) {
   return reinterpret_cast<unsigned char*>(x.data());
 }
 
@@ -79,15 +79,15 @@ key make_key() {
 
 std::string random_bytes(size_t n) {
   std::string out(n, '\0');
-  insist(RAND_bytes(room_in(out), static_cast<int>(n)) == 1);
+  insist(RAND_bytes(writable_bytes_of(out), static_cast<int>(n)) == 1);
   return out;
 }
 
 std::string digest(std::string_view x) {
   std::string out(32, '\0');
-  insist(
-    EVP_Digest(x.data(), x.size(), room_in(out), nullptr, EVP_sha256(), nullptr)
-    == 1);
+  insist(EVP_Digest(x.data(), x.size(), writable_bytes_of(out), nullptr,
+                    EVP_sha256(), nullptr)
+         == 1);
   return out;
 }
 
@@ -98,7 +98,7 @@ std::string sign(const key& by, std::string_view text) {
   insist(
     EVP_DigestSignInit(work.get(), nullptr, EVP_sha256(), nullptr, by.get())
       == 1
-    && EVP_DigestSign(work.get(), room_in(out), &size, bytes_of(text),
+    && EVP_DigestSign(work.get(), writable_bytes_of(out), &size, bytes_of(text),
                       text.size())
          == 1);
   out.resize(size);

@@ -174,7 +174,7 @@ void lobby::accept_local(int listener) {
 }
 
 void lobby::make_room() {
-  if (guests_.size() < options_.most_guests)
+  if (guests_.size() < options_.max_unauthenticated)
     return;
   std::map<std::string_view, size_t> counts;
   for (auto& x : guests_)
@@ -190,7 +190,7 @@ bool lobby::serve(guest& x) {
     return listen_to(x);
   if (x.at == guest::stage::joining)
     return read_join(x);
-  auto state = x.line.io.shake_hands();
+  auto state = x.line.io.do_handshake();
   return state == progress::done ? admit(x) : x.waits(state);
 }
 

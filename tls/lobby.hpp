@@ -36,7 +36,7 @@ struct lobby_options {
   std::chrono::milliseconds patience{5'000};
   /// Maximum number of unauthenticated connections. At the limit, the oldest
   /// one from the address with the most connections is closed.
-  size_t most_guests = 256;
+  size_t max_unauthenticated = 256;
 };
 
 /// Accepts connections on a node port with TLS, and passes on only the

@@ -117,7 +117,7 @@ result<std::string> answer_renewal(const credential& by,
   if (holder.kind() == proto::Identity::MANAGER)
     return error{ec::invalid_argument, "a manager renews its own credential"};
   if (is_revoked(trust, holder))
-    return error{ec::conflict, revocation_of(holder)};
+    return error{ec::conflict, revocation_message(holder)};
   return grant(by, {holder,
                     read_public_key(x.public_key()),
                     {x.hosts().begin(), x.hosts().end()},

@@ -133,7 +133,7 @@ session& session::operator=(session&&) noexcept = default;
 
 session::~session() = default;
 
-progress session::shake_hands() {
+progress session::do_handshake() {
   if (!state_)
     return progress::done;
   ERR_clear_error();
@@ -174,7 +174,7 @@ progress session::write(const void* from, size_t size, size_t& n) {
   return done;
 }
 
-void session::say_goodbye() {
+void session::send_close_notify() {
   if (!state_ || state_->failure
       || SSL_is_init_finished(state_->ssl.get()) != 1)
     return;

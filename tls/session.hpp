@@ -42,7 +42,7 @@ public:
   ~session();
 
   /// Continues the handshake.
-  progress shake_hands();
+  progress do_handshake();
 
   /// @param n Gets the number of bytes, which is above 0 with `done`.
   progress read(void* to, size_t size, size_t& n);
@@ -55,7 +55,7 @@ public:
   progress write(const void* from, size_t size, size_t& n);
 
   /// Sends a TLS close_notify, if that is possible without blocking.
-  void say_goodbye();
+  void send_close_notify();
 
   /// Enables OpenSSL's read-ahead. Polling the socket then misses buffered
   /// input; see `has_input`.

@@ -88,7 +88,7 @@ result<trust_change> plan_succession(const trust_view& view,
   }
   if (!own.former)
     return refuse("no CA is being replaced");
-  auto behind = behind_authority(view.rows, own.generation(), view.now);
+  auto behind = holders_on_former_ca(view.rows, own.generation(), view.now);
   if (!behind.empty() && !x.force())
     return refuse("not renewed yet: " + some_names(behind)
                   + "; each does that when it connects, and after --force it "
@@ -120,7 +120,7 @@ result<trust_change> plan_change(const trust_view& view,
 proto::CredentialsReply list_credentials(const trust_view& view,
                                          const proto::CredentialsRequest& x) {
   proto::CredentialsReply out;
-  authority_facts ca;
+  authority_info ca;
   if (auto* own = view.own) {
     ca = {own->generation(), expires_at(own->issuer), own->former != nullptr};
     out.set_authorities(own->authorities());

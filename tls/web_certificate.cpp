@@ -21,7 +21,7 @@ std::string join_texts(const std::vector<std::string>& xs) {
 }
 
 /// Counts the lines that begin or end a certificate.
-size_t count_borders(std::string_view text) {
+size_t count_pem_boundaries(std::string_view text) {
   constexpr std::string_view border = "CERTIFICATE-----";
   size_t n = 0;
   for (auto at = text.find(border); at != text.npos;
@@ -71,7 +71,8 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
     if (ends - now <= std::min(two_weeks_ms, (ends - issued_at(own)) / 4))
       return (sites_.size() > 1 ? "a certificate in " : "the certificate in ")
              + files_.chain.string()
-             + (ends > now ? " expires at " : " expired at ") + minute_of(ends);
+             + (ends > now ? " expires at " : " expired at ")
+             + format_utc_minute(ends);
   }
   auto lacking = hosts_;
   std::erase_if(lacking, [this](auto& host) {
@@ -86,9 +87,9 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
 
 void web_certificate::reload_if_due() {
   auto now = std::chrono::steady_clock::now();
-  if (now < next_look_)
+  if (now < next_reload_)
     return;
-  next_look_ = now + std::chrono::seconds{1};
+  next_reload_ = now + std::chrono::seconds{1};
   outcome_ = read();
 }
 
@@ -110,7 +111,7 @@ result<> web_certificate::read() {
   if (chain.empty())
     return refuse(files_.chain, "has no certificate in PEM format");
   // Accept a partly damaged chain only if no intact one is loaded.
-  auto is_whole = count_borders(chain_text) == 2 * chain.size();
+  auto is_whole = count_pem_boundaries(chain_text) == 2 * chain.size();
   if (!is_whole && is_whole_)
     return refuse(files_.chain, "has a damaged certificate");
   if (secrets.empty())

@@ -55,7 +55,7 @@ private:
   pem_files chains_;
   pem_files keys_;
   std::mutex mutex_;
-  std::chrono::steady_clock::time_point next_look_{};
+  std::chrono::steady_clock::time_point next_reload_{};
   /// The PEM text that was last loaded, to detect changes.
   std::string text_;
   /// Not empty once it is open.

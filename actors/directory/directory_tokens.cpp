@@ -43,7 +43,7 @@ proto::Reply directory_state::tokens(const proto::Request& x) const {
     // The trust state in the tables may be newer than this node's, or older
     // after a restore, so apply both.
     for (auto& trust : {keys->trust, get_trust(view)})
-      follow_credentials(all, known.rows, trust);
+      reconcile_sign_ins(all, known.rows, trust);
   });
   proto::Reply reply;
   reply.mutable_tokens()->mutable_tokens()->Add(all.begin(), all.end());

@@ -98,7 +98,8 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
     known.trust = get_trust(view);
     known.rows = get_credentials(view);
     if (x.trust().has_revoke())
-      remaining = mention_tokens(get_tokens(view), x.trust().revoke());
+      remaining
+        = describe_surviving_tokens(get_tokens(view), x.trust().revoke());
     for (auto& row : get_managers(view))
       known.managers.push_back(row.name());
   });

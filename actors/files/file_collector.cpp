@@ -40,7 +40,7 @@ result<> mark_all_buckets(const file_access& how, const file_options& x) {
       return state.error();
   auto done = mark_buckets(how, x.policy.grace, is_current);
   if (!how.is_cancelled())
-    note_upload(*x.troubles, done);
+    report_upload_outcome(*x.troubles, done);
   // After `not_leader`, keep uploads waiting: the next round retries soon.
   if (done || done.error().code != ec::not_leader)
     *x.awaits_mark = false;
@@ -53,7 +53,7 @@ result<> mark_all_buckets(const file_access& how, const file_options& x) {
 
 file_collector_state::~file_collector_state() {
   options.troubles->set_of(name, {});
-  note_upload(*options.troubles, ok());
+  report_upload_outcome(*options.troubles, ok());
 }
 
 void file_collector_state::on_tick() {
@@ -65,8 +65,8 @@ void file_collector_state::on_tick() {
     if (done)
       done = marked && cleans ? clean_buckets(how, x.cleans_restored) : marked;
     auto is_conflict = !done && done.error().code == ec::conflict;
-    send_if_alive(to, round_done{done ? "" : done.error().message,
-                                 done && cleans, is_conflict});
+    send_if_alive(to, collection_round_done{done ? "" : done.error().message,
+                                            done && cleans, is_conflict});
   };
   if (run_in_own_thread(run))
     return;
@@ -74,7 +74,7 @@ void file_collector_state::on_tick() {
   on_done({no_thread_for_files().message});
 }
 
-void file_collector_state::on_done(const round_done& x) {
+void file_collector_state::on_done(const collection_round_done& x) {
   if (*options.awaits_mark)
     return self->delayed_send(self, first_mark_retry_delay, atom::tick::value);
   self->delayed_send(self, collection_interval(options.policy),
@@ -107,7 +107,7 @@ file_collector(observed_pointer<file_collector_impl, file_collector_state> self,
   self->tell = [self] { return self->state.trouble; };
   return {
     [self](atom::tick) { self->state.on_tick(); },
-    [self](const round_done& x) { self->state.on_done(x); },
+    [self](const collection_round_done& x) { self->state.on_done(x); },
   };
 }
 

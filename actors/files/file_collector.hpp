@@ -19,7 +19,7 @@
 namespace coppice {
 
 /// Sent by the background thread at the end of a garbage collection round.
-struct round_done {
+struct collection_round_done {
   /// The error that ended the round early; empty on success.
   std::string trouble;
   /// The round has also deleted the unused objects in the buckets.
@@ -29,7 +29,8 @@ struct round_done {
 };
 
 using file_collector_impl
-  = caf::typed_actor<caf::reacts_to<atom::tick>, caf::reacts_to<round_done>>;
+  = caf::typed_actor<caf::reacts_to<atom::tick>,
+                     caf::reacts_to<collection_round_done>>;
 
 /// The state of FILE_COLLECTOR.
 struct file_collector_state {
@@ -41,7 +42,7 @@ struct file_collector_state {
   /// Starts a garbage collection round in a thread.
   void on_tick();
 
-  void on_done(const round_done& x);
+  void on_done(const collection_round_done& x);
 
   static constexpr const char* name = "file_collector";
 
@@ -70,4 +71,4 @@ file_collector(observed_pointer<file_collector_impl, file_collector_state> self,
 
 } // namespace coppice
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::round_done)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::collection_round_done)

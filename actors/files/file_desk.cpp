@@ -61,7 +61,7 @@ result<> touch_trees(const file_access& how,
   proto::Request request;
   request.mutable_store_files()->mutable_ids()->Assign(trees.begin(),
                                                        trees.end());
-  auto reply = ask_one(how, std::move(request));
+  auto reply = send_one_request(how, std::move(request));
   if (!reply)
     return reply.error();
   auto& missing = reply.value().store_files().missing();
@@ -84,8 +84,8 @@ result<proto::Reply> relay_chunks(file_access how,
 
 } // namespace
 
-void note_upload(node_troubles& to, const result<>& outcome) {
-  if (outcome || s3::is_of_bucket(outcome.error()))
+void report_upload_outcome(node_troubles& to, const result<>& outcome) {
+  if (outcome || s3::is_bucket_error(outcome.error()))
     to.set_of("bucket", outcome ? ""
                                 : "its bucket takes no uploads: "
                                     + outcome.error().message);
@@ -193,18 +193,20 @@ file_desk_state::store_objects(proto::Command x, uint64_t upload,
       return refusal(store_has_changed());
     return relay([y, to = options.troubles](auto& how) {
       auto out = relay_chunks(how, y);
-      note_upload(*to, out ? result<>{ok()} : out.error());
+      report_upload_outcome(*to, out ? result<>{ok()} : out.error());
       return out;
     });
   }
-  if (auto okay = options.chunks ? options.chunks->folder.check_room(0) : ok();
+  if (auto okay
+      = options.chunks ? options.chunks->folder.check_free_disk_space(0) : ok();
       !okay)
     return refusal(okay.error());
   auto promise = self->make_response_promise<proto::Reply>();
-  auto files = policy.takes_parts()
-                 ? take_chunk_files(y, upload != 0 ? upload : own_uploads() | 1,
-                                    store->clock().at(self->clock().now()))
-                 : std::nullopt;
+  auto files
+    = policy.takes_parts()
+        ? take_chunk_files(y, upload != 0 ? upload : upload_id_generator() | 1,
+                           store->clock().at(self->clock().now()))
+        : std::nullopt;
   if (!files)
     propose(std::move(x), policy, promise);
   else
@@ -246,7 +248,7 @@ void file_desk_state::propose(proto::Command x, const file_policy& policy,
       [this, policy, promise, is_checkpoint,
        is_for_store](const proto::Outcome& said) mutable {
         if (is_for_store)
-          watch_usage();
+          update_usage_warning();
         promise.deliver(
           reply_or_refusal(reply_for_files(said, policy, is_checkpoint)));
       },
@@ -255,7 +257,7 @@ void file_desk_state::propose(proto::Command x, const file_policy& policy,
       });
 }
 
-void file_desk_state::watch_usage() {
+void file_desk_state::update_usage_warning() {
   auto text = store->read([this](const table_view& view, uint64_t) {
     return warn_of_full_store(get_files_head(view).own_bytes(),
                               options.policy_at(get_format(view)));
@@ -321,7 +323,7 @@ file_desk(observed_pointer<file_desk_impl, file_desk_state> self,
   self->state.store = std::move(store);
   self->state.replicator = std::move(replicator);
   self->state.front = std::move(front);
-  self->state.watch_usage();
+  self->state.update_usage_warning();
   return {
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](relay_done& x) { self->state.on_relayed(x); },

@@ -60,7 +60,7 @@ struct file_options {
 
 /// Sets or clears the warning in `coppice status` that the bucket refuses
 /// uploads.
-void note_upload(node_troubles& to, const result<>& outcome);
+void report_upload_outcome(node_troubles& to, const result<>& outcome);
 
 /// The state of FILE_DESK.
 struct file_desk_state {
@@ -101,7 +101,7 @@ struct file_desk_state {
 
   /// Sets or clears the warning in `coppice status` that the store is nearly
   /// full.
-  void watch_usage();
+  void update_usage_warning();
 
   /// Runs *work*, which blocks on a bucket or on other managers, in a thread.
   caf::result<proto::Reply> relay(relay_work work);
@@ -128,7 +128,7 @@ struct file_desk_state {
   bool has_warned = false;
 
   /// Generates upload ids for senders that do not supply one.
-  std::mt19937_64 own_uploads{std::random_device{}()};
+  std::mt19937_64 upload_id_generator{std::random_device{}()};
 };
 
 /// Handles file requests on the leader of any group. In the group "files" they

@@ -21,12 +21,12 @@ struct replica_care {
   time_point look_at{};
 
   /// Earliest time for the next leadership transfer.
-  time_point yield_at{};
+  time_point next_transfer_at{};
 
   /// Earliest time to fetch damaged chunks again, and the current backoff,
   /// which is 0 while no chunk is damaged.
-  time_point mend_at{};
-  std::chrono::seconds mend_pause{0};
+  time_point repair_at{};
+  std::chrono::seconds repair_backoff{0};
 
   /// Finds the voters that do not keep up with the leader's log.
   lag_watch lags;

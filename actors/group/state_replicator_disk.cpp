@@ -126,14 +126,14 @@ void state_replicator_state::watch_chunks() {
   options.troubles->set_of(options.dir / "chunks", ids.empty() ? "" : text);
   auto now = self->clock().now();
   if (ids.empty())
-    care.mend_pause = {};
-  if (ids.empty() || now < care.mend_at || !options.front)
+    care.repair_backoff = {};
+  if (ids.empty() || now < care.repair_at || !options.front)
     return;
-  if (care.mend_pause.count() == 0)
+  if (care.repair_backoff.count() == 0)
     log::error("this manager: {}", text);
-  care.mend_pause
-    = std::clamp(2 * care.mend_pause, disk_check_interval, max_repair_backoff);
-  care.mend_at = now + care.mend_pause;
+  care.repair_backoff = std::clamp(2 * care.repair_backoff, disk_check_interval,
+                                   max_repair_backoff);
+  care.repair_at = now + care.repair_backoff;
   self->system().spawn(chunk_mender, options.front, std::move(ids));
 }
 
@@ -180,7 +180,7 @@ void state_replicator_state::yield_lead() {
   auto now = self->clock().now();
   auto serves = member->has_tables();
   if (member->current_role() != role::leader || peers.empty()
-      || now < care.yield_at || (serves && options.disk->is_fit(now)))
+      || now < care.next_transfer_at || (serves && options.disk->is_fit(now)))
     return;
   auto members = member->members();
   if (!members)
@@ -200,7 +200,7 @@ void state_replicator_state::yield_lead() {
   // up to date.
   if (serves && (!is_fit || match + max_successor_lag < member->last_index()))
     return;
-  care.yield_at
+  care.next_transfer_at
     = now
       + (serves ? lead_transfer_backoff : 2 * options.raft.election_timeout);
   if (!member->transfer(successor, now))

@@ -25,7 +25,7 @@ result<> install_credential(tls::keyring& keys, result<tls::credential> next) {
   auto done = keys.replace(next.value());
   if (done)
     log::info("the credential is renewed until {}, by CA {}",
-              tls::minute_of(tls::expires_at(next.value().own)),
+              tls::format_utc_minute(tls::expires_at(next.value().own)),
               next.value().generation());
   return done;
 }
@@ -36,7 +36,7 @@ tls::invitation_book invitations_of(const tls::keyring& keys) {
   return tls::invitation_book{keys.dir() / "invitations"};
 }
 
-result<> renew_own(const trust_keeper_options& x) {
+result<> renew_manager_credential(const trust_keeper_options& x) {
   auto own = x.keys->get()->own;
   auto now = wall_clock_ms();
   if (!own.issuer_secret || !tls::is_due(own, x.hosts, now))
@@ -56,7 +56,7 @@ proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
     return refusal(made.error());
   log::info("{} invites {}", x.by(), describe(made.value().holder()));
   proto::Reply reply;
-  reply.mutable_invite()->set_word(tls::to_word(made.value()));
+  reply.mutable_invite()->set_word(tls::encode_invitation(made.value()));
   reply.mutable_invite()->set_address(place.address);
   return reply;
 }
@@ -81,7 +81,7 @@ trust_keeper_state::invite_fleet(proto::InviteRequest x) {
 void trust_keeper_state::on_tick() {
   self->delayed_send(self, options.interval, atom::tick::value);
   report(options.keys->reload());
-  keep_up();
+  maintain_credential();
   check_in();
 }
 
@@ -91,10 +91,10 @@ void trust_keeper_state::on_trust(const proto::TrustRow& x) {
   if (saved)
     known = x.version();
   succession = x.succession();
-  keep_up();
+  maintain_credential();
 }
 
-void trust_keeper_state::keep_up() {
+void trust_keeper_state::maintain_credential() {
   auto& keys = *options.keys;
   auto own = keys.get()->own;
   auto now = wall_clock_ms();
@@ -109,15 +109,15 @@ void trust_keeper_state::keep_up() {
         install_credential(keys, tls::take_over(own, succession, options.hosts,
                                                 {now, options.validity})));
     case tls::upkeep::renew_here:
-      return report(renew_own(options));
+      return report(renew_manager_credential(options));
     case tls::upkeep::ask:
-      return ask_for_renewal();
+      return request_renewal();
     case tls::upkeep::none:
       return;
   }
 }
 
-void trust_keeper_state::ask_for_renewal() {
+void trust_keeper_state::request_renewal() {
   if (std::exchange(is_renewing, true))
     return;
   auto last = options.keys->get()->own;
@@ -175,7 +175,7 @@ trust_keeper(observed_pointer<trust_keeper_actor, trust_keeper_state> self,
   self->state.options = std::move(options);
   return {
     [self](const proto::Request& x) { return self->state.on_request(x); },
-    [self](trust_place& x) {
+    [self](trust_keeper_contacts& x) {
       self->state.place = std::move(x);
       self->state.on_tick();
     },

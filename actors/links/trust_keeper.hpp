@@ -20,7 +20,7 @@
 namespace coppice {
 
 /// Sent to TRUST_KEEPER once the node listens on its port.
-struct trust_place {
+struct trust_keeper_contacts {
   api_actor cluster;
   /// Where others reach this node, as HOST:PORT.
   std::string address;
@@ -36,8 +36,8 @@ struct client_seen {
 /// revocations, renews the credential, and follows a new CA. It also answers
 /// requests for invitations. Needs a thread of its own.
 using trust_keeper_actor
-  = api_actor::extend<caf::reacts_to<trust_place>, caf::reacts_to<client_seen>,
-                      caf::reacts_to<atom::tick>>;
+  = api_actor::extend<caf::reacts_to<trust_keeper_contacts>,
+                      caf::reacts_to<client_seen>, caf::reacts_to<atom::tick>>;
 
 struct trust_keeper_options {
   tls::keyring_ptr keys;
@@ -53,7 +53,7 @@ struct trust_keeper_options {
 tls::invitation_book invitations_of(const tls::keyring& keys);
 
 /// Renews the credential of a manager if that is due.
-result<> renew_own(const trust_keeper_options& x);
+result<> renew_manager_credential(const trust_keeper_options& x);
 
 struct trust_keeper_state {
   explicit trust_keeper_state(trust_keeper_actor::pointer selfptr)
@@ -69,9 +69,9 @@ struct trust_keeper_state {
 
   /// Renews the credential if that is due, and performs the next step of a CA
   /// rotation.
-  void keep_up();
+  void maintain_credential();
 
-  void ask_for_renewal();
+  void request_renewal();
 
   /// Reports the credentials in use to the cluster, and fetches changes of its
   /// trust state.
@@ -84,7 +84,7 @@ struct trust_keeper_state {
 
   trust_keeper_actor::pointer self;
   trust_keeper_options options;
-  trust_place place;
+  trust_keeper_contacts place;
   /// Version of the last `TrustRow` that this node has saved.
   int64_t known = 0;
   /// The cluster's latest CA rotation.
@@ -101,5 +101,5 @@ trust_keeper(observed_pointer<trust_keeper_actor, trust_keeper_state> self,
 
 } // namespace coppice
 
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::trust_place)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::trust_keeper_contacts)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::client_seen)

@@ -436,7 +436,7 @@ private:
       = std::make_shared<firing_board>(config_.node.id, labels, services_);
     options.has_begun = has_own_cluster(config_);
     if (!options.has_begun)
-      commands_.settle_own(false);
+      commands_.resolve_own_commands(false);
     options.begin = [this, board = options.board] {
       own_cluster_options own;
       own.config = config_;
@@ -454,7 +454,7 @@ private:
       auto started = start_own_cluster(sys_, std::move(own));
       own_cluster_failed_ = !started;
       own_.with([&](api_actor& x) { x = started; });
-      commands_.settle_own(static_cast<bool>(started));
+      commands_.resolve_own_commands(static_cast<bool>(started));
       return started;
     };
     auto host = sys_.spawn<caf::detached>(trigger_host, std::move(options));

@@ -81,7 +81,7 @@ void node_commands::add_troubles(std::vector<std::string>& out) const {
   });
 }
 
-void node_commands::settle_own(bool are_adopted) {
+void node_commands::resolve_own_commands(bool are_adopted) {
   for (auto& x : std::exchange(own_kept_, {}))
     if (!are_adopted) {
       caf::anon_send(launcher, forget_commands{{x.launch_id}});

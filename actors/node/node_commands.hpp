@@ -44,7 +44,7 @@ public:
   /// Decides what becomes of the kept commands of the node's own cluster.
   /// @param are_adopted If false, the commands are killed and their slots
   ///                    freed.
-  void settle_own(bool are_adopted);
+  void resolve_own_commands(bool are_adopted);
 
   /// Returns whether the node's own cluster runs anything. Thread-safe.
   bool runs_own_tasks() const {
@@ -63,8 +63,8 @@ public:
   std::shared_ptr<std::atomic<uint64_t>> used_centicpus
     = std::make_shared<std::atomic<uint64_t>>();
 
-  std::shared_ptr<transfer_troubles> troubles
-    = std::make_shared<transfer_troubles>();
+  std::shared_ptr<transfer_warnings> troubles
+    = std::make_shared<transfer_warnings>();
 
   launcher_actor launcher;
 

@@ -47,7 +47,7 @@ api_actor node_port::start_keeper() {
         give_up(own.error().message);
       return own;
     };
-  trust_keeper_state::report(renew_own(options));
+  trust_keeper_state::report(renew_manager_credential(options));
   keeper_ = sys_.spawn<caf::detached>(trust_keeper, std::move(options));
   return caf::actor_cast<api_actor>(keeper_);
 }
@@ -79,7 +79,7 @@ result<uint16_t> node_port::listen(const directory_impl& published) {
   return number_ = *number;
 }
 
-result<> node_port::serve(const trust_place& place) {
+result<> node_port::serve(const trust_keeper_contacts& place) {
   if (!keys_)
     return ok();
   caf::anon_send(keeper_, place);
@@ -131,7 +131,7 @@ node_port::make_dialler(std::chrono::milliseconds patience) const {
     if (!keys_ && has_credential(config_))
       why = "it accepts only TLS; restart this node, to use its credential";
     if (!config_.fleet().empty()
-        && why == revocation_of(keys_->get()->own.holder()))
+        && why == revocation_message(keys_->get()->own.holder()))
       return give_up(why);
     tls::on_dial_error("cannot connect to " + address + ": " + why);
   };

@@ -39,7 +39,7 @@ public:
   /// CLIENT_PORT for each client, and answers join requests. Does nothing
   /// without TLS.
   /// @param place Its *cluster* is CLUSTER_LINK.
-  result<> serve(const trust_place& place);
+  result<> serve(const trust_keeper_contacts& place);
 
   /// Starts a CAF middleman that connects to other nodes with this node's
   /// credential.

@@ -51,7 +51,7 @@ result<std::string> pin_digest(const file_access& how, const instance_key& key,
   x.set_service(key.who.service);
   x.set_epoch(key.epoch);
   x.set_digest(digest);
-  auto reply = ask_one(how, std::move(request));
+  auto reply = send_one_request(how, std::move(request));
   if (!reply)
     return reply.error();
   auto& row = reply.value().service().service();
@@ -105,7 +105,7 @@ result<> instance_folders::create() const {
 
 result<> instance_folders::fetch(const file_access& how,
                                  const proto::ServiceSpec& spec) const {
-  attempt_place at{{}, own_, inputs(), {}};
+  attempt_context at{{}, own_, inputs(), {}};
   if (user_)
     at.owner = {user_->ids.uid(), user_->ids.gid()};
   auto task = task_options_of(spec);
@@ -141,7 +141,7 @@ result<> instance_folders::enter(const proto::ServiceSpec& spec,
     {own_, {data_}, gpu_flag_for(spec.resources(), has_amd_gpus)}, x);
 }
 
-std::string instance_folders::find_written() const {
+std::string instance_folders::find_modified_input() const {
   auto fetched = last_change_of(own_ / fetched_mark);
   std::error_code err;
   for (fs::recursive_directory_iterator i{inputs(), err}, end; !err && i != end;

@@ -36,7 +36,7 @@ public:
 
   /// Returns an input file that was written after `fetch`; empty if there is
   /// none.
-  std::string find_written() const;
+  std::string find_modified_input() const;
 
   /// Records whether the process has started and received its saved state. The
   /// incarnation that adopts the process reads this.

@@ -33,7 +33,7 @@ void process_run_state::begin_checks() {
   if (spec.has_files() && written.empty() && now >= next_input_check) {
     next_input_check = now + std::chrono::seconds{10};
     std::ignore = run_in_own_thread([to = self->address(), at = *folders] {
-      send_if_alive(to, inputs_checked{at.find_written()});
+      send_if_alive(to, inputs_checked{at.find_modified_input()});
     });
   }
   if (spec.health_command().empty())

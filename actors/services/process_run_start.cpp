@@ -75,7 +75,7 @@ result<proto::StartCommand> process_run_state::command_with(
   if (start.spec.has_files())
     out.set_working_folder(folders->inputs().string());
   if (start.spec.resources().gpus() > 0)
-    show_gpus(start.room->devices(), options.has_amd_gpus, out);
+    set_visible_gpus(start.room->devices(), options.has_amd_gpus, out);
   auto done = add_rights(options.rights, start.spec.secrets(), out);
   if (done && start.spec.has_runs_in())
     done = folders->enter(start.spec, options.has_amd_gpus, out);

@@ -79,8 +79,8 @@ void job_scheduler_state::explain_product(const table_view& view,
      shares.capacity(), size, now_ms - row.changed_ms(),
      get_format(view) < sharing_format ? 0 : now_ms - leased.changed_ms(),
      backlogs[product].is_growing(read_clock()),
-     queue.yields_cap(product, size,
-                      {row.priority(), id.binding, id.sequence})},
+     queue.yields_to_larger_task(product, size,
+                                 {row.priority(), id.binding, id.sequence})},
     wall_clock_ms(), out);
 }
 

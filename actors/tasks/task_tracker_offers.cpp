@@ -93,7 +93,7 @@ uint64_t task_tracker_state::node_wait_ms(const proto::FinishCommand::Item& x) {
     return 0;
   auto wait = patience_for(
     std::chrono::milliseconds{state_now() - work->since_ms},
-    node_prospect::away, true, {options.lease, options.patience});
+    silent_node_status::away, true, {options.lease, options.patience});
   return static_cast<uint64_t>(wait.count());
 }
 

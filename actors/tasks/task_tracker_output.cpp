@@ -129,9 +129,9 @@ proto::Reply task_tracker_state::kept_output_or(const task_id& id,
     return refusal(ended.error());
   std::optional<proto::LogReply> kept;
   if (auto& attempt = ended.value(); attempt && attempt->has_output())
-    kept = read_kept(attempt->output(), x, true);
+    kept = read_kept_output(attempt->output(), x, true);
   else if (auto* held = book.find({id, x.attempt()}); held && held->output)
-    kept = read_kept(*held->output, x, false);
+    kept = read_kept_output(*held->output, x, false);
   if (!kept)
     return otherwise;
   proto::Reply out;

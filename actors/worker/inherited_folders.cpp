@@ -37,7 +37,7 @@ std::shared_future<void> begin_killing(const fs::path& attempts,
   auto done = std::make_shared<std::promise<void>>();
   std::shared_future<void> out = done->get_future();
   auto kill = [=] {
-    kill_strays(attempts, names);
+    kill_stray_processes(attempts, names);
     done->set_value();
   };
   if (!run_in_own_thread(kill))
@@ -97,7 +97,8 @@ retire_attempt_folders(const attempt_paths& paths,
     if (is_kept && succeeded.contains(*key))
       mark_as_succeeded(from);
     if (is_kept
-        && shelve_folder(from, paths.shelf() / attempt_folder_name(*key)))
+        && move_to_kept_folders(from,
+                                paths.shelf() / attempt_folder_name(*key)))
       continue;
     fs::create_directories(to, err);
     fs::rename(from, to / from.filename(), err);

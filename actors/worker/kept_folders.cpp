@@ -40,7 +40,7 @@ std::optional<attempt_key> parse_folder_name(const std::string& name) {
   return key ? std::optional{key.value()} : std::nullopt;
 }
 
-bool shelve_folder(const fs::path& folder, const fs::path& place) {
+bool move_to_kept_folders(const fs::path& folder, const fs::path& place) {
   std::error_code err;
   fs::create_directories(place.parent_path(), err);
   // The folder's retention time starts here, no matter when the attempt last
@@ -67,7 +67,7 @@ kept_folders::kept_folders(fs::path shelf) : shelf_(std::move(shelf)) {
 }
 
 void kept_folders::add(const attempt_key& key, const fs::path& folder) {
-  if (shelve_folder(folder, path_of(key)))
+  if (move_to_kept_folders(folder, path_of(key)))
     enter(key);
   else
     remove_folder(folder);
@@ -108,9 +108,9 @@ void kept_folders::enter(const attempt_key& key) {
     out.bytes += static_cast<uint64_t>(info.st_blocks) * 512;
     out.has_outputs |= depth == 0 && name == unstored_entry;
     out.has_succeeded |= depth == 0 && name == succeeded_entry;
-    has_work
-      |= !S_ISDIR(info.st_mode)
-         && (depth > 0 || (!is_nodes_own(name) && name != checkpoint_entry));
+    has_work |= !S_ISDIR(info.st_mode)
+                && (depth > 0
+                    || (!is_internal_entry(name) && name != checkpoint_entry));
   });
   struct stat info {};
   if (!has_work || ::lstat(path_of(key).c_str(), &info) != 0)

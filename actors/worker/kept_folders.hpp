@@ -20,8 +20,8 @@ std::optional<attempt_key> parse_folder_name(const std::string& name);
 /// Moves the folder of an attempt that has just ended to *place*, among the
 /// kept folders.
 /// @returns Whether that was possible.
-bool shelve_folder(const std::filesystem::path& folder,
-                   const std::filesystem::path& place);
+bool move_to_kept_folders(const std::filesystem::path& folder,
+                          const std::filesystem::path& place);
 
 /// Marks a folder as that of a successful attempt, which no later attempt
 /// needs.

@@ -65,7 +65,7 @@ proto::OutputEnd output_watch::read() const {
     return out;
   if (secrets_)
     secrets_->mask(data, fd.get(), size - data.size());
-  out.set_line(telling_line(data));
+  out.set_line(error_summary_line(data));
   out.set_data(std::move(data));
   return out;
 }

@@ -15,7 +15,8 @@ namespace coppice {
 
 namespace fs = std::filesystem;
 
-void kill_strays(const fs::path& attempts, const std::set<std::string>& names) {
+void kill_stray_processes(const fs::path& attempts,
+                          const std::set<std::string>& names) {
   std::set<pid_t> killed{::getpid()};
   // Repeat until a pass finds no new process, because the processes may fork
   // meanwhile.

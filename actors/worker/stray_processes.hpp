@@ -19,7 +19,7 @@ inline constexpr auto attempt_folder_variable = "COPPICE_ATTEMPT_FOLDER";
 /// paused. May block.
 /// @param attempts The folder that contained the folders of those attempts.
 /// @param names The names of those folders.
-void kill_strays(const std::filesystem::path& attempts,
-                 const std::set<std::string>& names);
+void kill_stray_processes(const std::filesystem::path& attempts,
+                          const std::set<std::string>& names);
 
 } // namespace coppice

@@ -18,9 +18,9 @@ namespace {
 /// Sends the requests with up to `window.size()` in flight, and returns their
 /// replies in order. The first error is also the reply to all later requests.
 /// @param is_unanswered Set if that error means that no manager answered.
-std::vector<proto::Reply> ask_in_window(client& cluster, request_window& window,
-                                        std::vector<proto::Request> xs,
-                                        bool& is_unanswered) {
+std::vector<proto::Reply>
+send_pipelined(client& cluster, request_window& window,
+               std::vector<proto::Request> xs, bool& is_unanswered) {
   std::vector<proto::Reply> out;
   using std::chrono::steady_clock;
   std::deque<std::pair<client::call_ptr, steady_clock::time_point>> in_flight;
@@ -47,7 +47,8 @@ file_transfer::file_transfer(context& ctx, std::string what,
     what_(std::move(what)),
     show_at_(std::chrono::steady_clock::now() + std::chrono::seconds{1}) {
   access_.ask = [this, window = request_window{}](auto xs) mutable {
-    return ask_in_window(ctx_.cluster(), window, std::move(xs), is_unanswered_);
+    return send_pipelined(ctx_.cluster(), window, std::move(xs),
+                          is_unanswered_);
   };
   access_.uploader.set_product(std::string{product});
   access_.on_progress = std::bind_front(&file_transfer::show, this);

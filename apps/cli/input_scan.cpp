@@ -34,9 +34,10 @@ std::string find_matched_folder(file_source x, const std::string& pattern,
 
 /// Adds a warning if a file in an excluded folder is uploaded anyway, because
 /// the input pattern matches the file directly.
-void doubt_matches(const std::string& pattern,
-                   const std::vector<file_source>& xs,
-                   const proto::TaskFiles& of, std::vector<std::string>& out) {
+void warn_of_excluded_matches(const std::string& pattern,
+                              const std::vector<file_source>& xs,
+                              const proto::TaskFiles& of,
+                              std::vector<std::string>& out) {
   auto is_named = [&](auto& folder) {
     return std::ranges::any_of(
       of.excludes(), [&](auto& y) { return is_excluded(y, folder.name); });
@@ -97,7 +98,7 @@ result<file_scan> scan_input(const std::string& path,
     return git.okay().error();
   auto& scan_warnings = out.value().warnings;
   shorten_warnings(scan_warnings);
-  doubt_matches(path, sources, of, scan_warnings);
+  warn_of_excluded_matches(path, sources, of, scan_warnings);
   if (!own.has_found() && !gitignored_names.empty())
     scan_warnings.push_back(
       "the input " + in_quotes(path) + " has files that .gitignore names: "
@@ -115,8 +116,8 @@ result<file_scan> scan_input(const std::string& path,
   return out;
 }
 
-std::string doubt_exclude(const std::string& pattern,
-                          const std::filesystem::path& base) {
+std::string warning_for_exclude(const std::string& pattern,
+                                const std::filesystem::path& base) {
   auto about = "the exclude " + in_quotes(pattern);
   auto folder = std::filesystem::path{'/' + tidy_path(pattern)}.parent_path();
   std::error_code ignored;

@@ -18,7 +18,7 @@ result<file_scan> scan_input(const std::string& path,
 
 /// Returns a warning if an exclude pattern probably does not do what the user
 /// intends; otherwise an empty string.
-std::string doubt_exclude(const std::string& pattern,
-                          const std::filesystem::path& base);
+std::string warning_for_exclude(const std::string& pattern,
+                                const std::filesystem::path& base);
 
 } // namespace coppice

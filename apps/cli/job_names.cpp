@@ -53,7 +53,7 @@ exit_code find_last_run(context& ctx, const std::string& path, last_run& out) {
   auto name = path.substr(0, length_of_flow_name(path));
   last_run_finder finder{name, ""};
   output_step step;
-  while (!step.failure && finder.asked_node().empty()) {
+  while (!step.failure && finder.queried_node().empty()) {
     proto::Reply reply;
     if (auto code = exit_code::success; !ctx.ask(finder.next(), reply, code))
       return code;

@@ -34,8 +34,8 @@ result<stored_files> store_input(const file_access& how,
 
 /// Prefixes an error with the option name and path of the input that caused it.
 /// @param x One of `all_inputs_of(exec)`.
-error about_input(const proto::ExecPayload& exec, const proto::FileInput& x,
-                  const error& why) {
+error error_for_input(const proto::ExecPayload& exec, const proto::FileInput& x,
+                      const error& why) {
   auto for_environment = files_of(exec.runs_in());
   std::string key = std::ranges::count(for_environment, &x) > 0
                       ? key_of_file(exec.runs_in(), x)
@@ -79,7 +79,8 @@ result<> local_inputs::scan(const proto::TaskSpec& x,
   if (auto okay = check_files(x.exec()); !okay)
     return okay;
   for (auto& y : x.exec().files().excludes())
-    if (auto warning = excludes_.insert(y).second ? doubt_exclude(y, base) : "";
+    if (auto warning
+        = excludes_.insert(y).second ? warning_for_exclude(y, base) : "";
         !warning.empty())
       warnings.push_back(warning);
   if (auto read = read_local_setup(x.exec().runs_in(), base); !read)
@@ -121,7 +122,7 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
                              product};
       auto stored = store_input(transfer.access(), known.files);
       if (!stored)
-        return transfer.fail(about_input(x.exec(), y, stored.error()));
+        return transfer.fail(error_for_input(x.exec(), y, stored.error()));
       warn_of_growth(ctx, known.files);
       known = {{}, stored.value().tree.id()};
     }
@@ -155,7 +156,7 @@ local_inputs::find(const proto::FileInput& x, const proto::ExecPayload& exec,
   }
   auto found = scan_input(x.path(), of, base, std::move(listed));
   if (!found)
-    return about_input(exec, x, found.error());
+    return error_for_input(exec, x, found.error());
   auto& scan_warnings = found.value().warnings;
   warnings.insert(warnings.end(), scan_warnings.begin(), scan_warnings.end());
   return &(inputs_[key] = {std::move(found.value().files)});

@@ -24,11 +24,11 @@ namespace {
 constexpr auto credential_variable = "COPPICE_CREDENTIAL";
 
 /// Time limit for one handshake, so that the client can try other managers.
-constexpr std::chrono::milliseconds handshake_patience{2'000};
+constexpr std::chrono::milliseconds client_handshake_timeout{2'000};
 
 /// How long a command waits for its credential to be renewed. After a timeout,
 /// the next command tries again.
-constexpr std::chrono::milliseconds renewal_patience{1'000};
+constexpr std::chrono::milliseconds client_renewal_timeout{1'000};
 
 std::filesystem::path path_in(const char* variable) {
   auto* value = std::getenv(variable);
@@ -44,8 +44,8 @@ struct greeted_link {
 result<greeted_link> await_greeting(unique_fd fd, tls::session io,
                                     const host_port& target) {
   tls::link line{std::move(fd), std::move(io)};
-  auto greeting
-    = tls::greet(line.io, tls::deadline::clock::now() + handshake_patience);
+  auto greeting = tls::greet(line.io, tls::deadline::clock::now()
+                                        + client_handshake_timeout);
   if (!greeting)
     return greeting.error();
   return greeted_link{
@@ -56,7 +56,7 @@ result<greeted_link> await_greeting(unique_fd fd, tls::session io,
 result<greeted_link> dial_with(const tls::credential& own,
                                const host_port& target,
                                const std::string& host) {
-  auto fd = net::tcp_dial(host, target.port, handshake_patience);
+  auto fd = net::tcp_dial(host, target.port, client_handshake_timeout);
   if (!fd)
     return fd.error();
   return await_greeting(
@@ -76,7 +76,7 @@ result<tls::credential> renew(secure_link& link, const tls::credential& own,
   sending->request = request;
   auto answer = sending->answer.get_future();
   link.send(sending);
-  if (answer.wait_for(renewal_patience) != std::future_status::ready)
+  if (answer.wait_for(client_renewal_timeout) != std::future_status::ready)
     return error{ec::unreachable, "the cluster does not answer"};
   auto reply = answer.get();
   if (!reply || reply.value().has_error())
@@ -123,7 +123,7 @@ result<greeted_link> dial_with_file(const std::filesystem::path& file,
   if (next.error().code != ec::unreachable)
     log::print(log::level::warn,
                "coppice: warning: the credential expires at "
-                 + tls::minute_of(tls::expires_at(own.value().own))
+                 + tls::format_utc_minute(tls::expires_at(own.value().own))
                  + ", and cannot be renewed: " + next.error().message);
   return x;
 }

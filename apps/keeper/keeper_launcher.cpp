@@ -44,13 +44,13 @@ keeper_launcher::keeper_launcher(pid_t pid, unique_fd line, waiter wait,
     timeouts_(timeouts),
     pid_(line ? pid : -1),
     line_(std::move(line)),
-    keeps_(line_ && send_word(line_.get(), line_word::renew)) {
+    keeps_(line_ && send_keeper_opcode(line_.get(), keeper_opcode::renew)) {
   // nop
 }
 
 result<> keeper_launcher::serve(int socket, int lock) {
   if (std::exchange(keeps_, false)) {
-    if (send_word(line_.get(), line_word::next_node, socket))
+    if (send_keeper_opcode(line_.get(), keeper_opcode::next_node, socket))
       return ok();
     auto why = launcher_failure("reach the launcher");
     dismiss();
@@ -69,10 +69,10 @@ result<> keeper_launcher::serve(int socket, int lock) {
 }
 
 void keeper_launcher::listen() {
-  auto x = line_ ? receive_word(line_.get()) : std::nullopt;
-  if (x && x->word == line_word::keeps)
+  auto x = line_ ? receive_keeper_opcode(line_.get()) : std::nullopt;
+  if (x && x->word == keeper_opcode::keeps)
     keeps_ = true;
-  if (x && x->word == line_word::closed)
+  if (x && x->word == keeper_opcode::closed)
     dismiss();
 }
 
@@ -90,10 +90,10 @@ void keeper_launcher::await_clearance() {
 void keeper_launcher::end() {
   dismiss();
   await_clearance();
-  end_remains();
+  kill_leftover_processes();
 }
 
-void keeper_launcher::end_remains() {
+void keeper_launcher::kill_leftover_processes() {
   auto begin = steady_clock::now();
   auto warned = false;
   auto left = kill_descendants();
@@ -109,7 +109,7 @@ void keeper_launcher::end_remains() {
     left = kill_descendants();
   }
   stuck_ = std::move(left.dying);
-  leave_alone(left.foreign);
+  warn_of_foreign_processes(left.foreign);
 }
 
 std::optional<std::string>
@@ -124,7 +124,8 @@ keeper_launcher::describe_pending(const survivors& left) const {
   return std::nullopt;
 }
 
-void keeper_launcher::leave_alone(const std::vector<pid_t>& foreign) {
+void keeper_launcher::warn_of_foreign_processes(
+  const std::vector<pid_t>& foreign) {
   auto known = std::exchange(foreign_, foreign);
   for (auto pid : foreign)
     if (std::ranges::count(known, pid) == 0)

@@ -87,12 +87,12 @@ public:
 private:
   /// Kills the processes that a killed launcher left behind, which have become
   /// children of the keeper.
-  void end_remains();
+  void kill_leftover_processes();
 
   /// Describes a process that `kill_leftover_processes` must still wait for.
   std::optional<std::string> describe_pending(const survivors& left) const;
 
-  void leave_alone(const std::vector<pid_t>& foreign);
+  void warn_of_foreign_processes(const std::vector<pid_t>& foreign);
 
   waiter wait_;
   cleanup_timeouts timeouts_;

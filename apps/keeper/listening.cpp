@@ -18,7 +18,7 @@ namespace coppice {
 namespace {
 
 /// How long a node that was just killed may still hold its port.
-constexpr auto port_patience = std::chrono::seconds{2};
+constexpr auto port_release_timeout = std::chrono::seconds{2};
 
 void set_socket_flag(const unique_fd& x, int flag, bool is_set) {
   auto value = is_set ? 1 : 0;
@@ -57,7 +57,7 @@ result<unique_fd> listen_on(const node_config& config, const char* option,
   auto found = resolve_host(where.host, where.port);
   if (!found)
     return cannot(found.error().message);
-  auto deadline = std::chrono::steady_clock::now() + port_patience;
+  auto deadline = std::chrono::steady_clock::now() + port_release_timeout;
   for (;;) {
     auto fd = try_listen(found.value().front(), replaced);
     if (fd)

@@ -80,8 +80,9 @@ void name_leftovers(const std::vector<pid_t>& xs, proto::CommandExited& out) {
 }
 
 /// Delays stopping the leftover processes while they may be writing outputs.
-void spare_writers(launcher_command& command, const std::vector<pid_t>& orphans,
-                   launch_time now) {
+void defer_stop_for_writers(launcher_command& command,
+                            const std::vector<pid_t>& orphans,
+                            launch_time now) {
   using enum output_probe::finding;
   auto& x = command.record;
   if (x.phase() != command_record::LINGERS || now.count() < x.deadline_ns()
@@ -158,8 +159,8 @@ launch_time next_check(const command_record& x, launch_time now) {
 
 /// Finishes a command that has no known process left, once its progress pipe
 /// and log are drained. Returns when to check again.
-launch_time finish_quietly(launcher_command& command, const log_pump& logs,
-                           launch_time now) {
+launch_time drain_and_finish(launcher_command& command, const log_pump& logs,
+                             launch_time now) {
   auto& x = command.record;
   if (x.drain_until_ns() == 0)
     x.set_drain_until_ns((now + drain_time).count());
@@ -228,8 +229,8 @@ launch_time advance_end(launcher_command& command, std::vector<pid_t> orphans,
                         const log_pump& logs, launch_time now) {
   auto& x = command.record;
   if (x.has_exited() && !has_leftovers(x, orphans))
-    return finish_quietly(command, logs, now);
-  spare_writers(command, orphans, now);
+    return drain_and_finish(command, logs, now);
+  defer_stop_for_writers(command, orphans, now);
   pass_deadlines(x, orphans, now);
   // Before its exec, the child may not have its own process group yet.
   if (x.phase() == command_record::TERMINATED && !command.exec_status)

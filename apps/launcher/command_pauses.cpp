@@ -18,7 +18,7 @@ namespace coppice {
 namespace {
 
 /// How long the launcher waits for processes to act on SIGSTOP.
-constexpr auto freezing_time = std::chrono::milliseconds{300};
+constexpr auto sigstop_timeout = std::chrono::milliseconds{300};
 
 /// Waits until no process in *xs* is runnable, and removes each from *xs*.
 /// @returns False if a process is still runnable at *end*.
@@ -45,7 +45,7 @@ void command_pauses::begin(const proto::CommandRecord& x,
   tops.push_back(x.pid());
   std::set<pid_t> known{to.processes.begin(), to.processes.end()};
   auto freezing = to.processes;
-  auto end = std::chrono::steady_clock::now() + freezing_time;
+  auto end = std::chrono::steady_clock::now() + sigstop_timeout;
   // Two passes: processes in other process groups may fork until they are
   // stopped.
   for (auto round = 0; round < 2; ++round)

@@ -333,7 +333,7 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
 /// With autogroup (sched(7)) the kernel groups processes by session, and only
 /// the nice value of the group counts against other sessions. It accepts
 /// changes only now and then, so this is best effort.
-void lower_session(pid_t pid) {
+void renice_autogroup(pid_t pid) {
   auto file = "/proc/" + std::to_string(pid) + "/autogroup";
   auto text = std::to_string(niceness);
   if (unique_fd group{open(file.c_str(), O_WRONLY | O_CLOEXEC)})
@@ -378,7 +378,7 @@ bool read_exec_status(launcher_command& x) {
   // A child that was killed before its setsid is still in the launcher's
   // session.
   if (x.setup && x.setup->niceness && getsid(started.pid()) == started.pid())
-    lower_session(started.pid());
+    renice_autogroup(started.pid());
   x.setup.reset();
   return true;
 }

@@ -22,7 +22,7 @@ namespace coppice {
 namespace {
 
 /// Minimum interval between two progress updates of a command.
-constexpr auto news_interval = std::chrono::milliseconds{50};
+constexpr auto min_update_interval = std::chrono::milliseconds{50};
 
 } // namespace
 
@@ -181,7 +181,7 @@ void command_table::adopt(uint64_t id) {
     return;
   send_start(*x);
   x->has_update = false;
-  send_news(*x, x->digest.take_summary());
+  send_progress_update(*x, x->digest.take_summary());
   if (x->is_over())
     send_end(*x);
 }
@@ -311,13 +311,13 @@ launch_time command_table::attend(launcher_command& x, launch_time now) {
   }
   if (!x.has_update || !x.is_watched)
     return x.check_at;
-  if (now >= x.news_at) {
-    x.news_at = now + news_interval;
+  if (now >= x.next_update_at) {
+    x.next_update_at = now + min_update_interval;
     x.has_update = node_.is_congested();
     if (!x.has_update)
-      send_news(x, x.digest.take_news());
+      send_progress_update(x, x.digest.take_news());
   }
-  return x.has_update ? std::min(x.check_at, x.news_at) : x.check_at;
+  return x.has_update ? std::min(x.check_at, x.next_update_at) : x.check_at;
 }
 
 void command_table::finish(launcher_command& x) {
@@ -332,7 +332,7 @@ void command_table::finish(launcher_command& x) {
   // before it reached the launcher.
   x.record.mutable_exited()->set_stopped(is_stopping_());
   if (x.is_watched && x.has_update)
-    send_news(x, x.digest.take_news());
+    send_progress_update(x, x.digest.take_news());
   send_end(x);
   if (!x.is_kept())
     commands_.erase(id);
@@ -350,8 +350,8 @@ void command_table::send_start(const launcher_command& x) {
   node_.send(event);
 }
 
-void command_table::send_news(const launcher_command& x,
-                              proto::CommandNews news) {
+void command_table::send_progress_update(const launcher_command& x,
+                                         proto::CommandNews news) {
   if (news.ByteSizeLong() == 0)
     return;
   proto::LaunchEvent event;
@@ -373,16 +373,16 @@ void command_table::send_end(const launcher_command& x) {
 
 // -- the next program ---------------------------------------------------------
 
-void command_table::bequeath(proto::LauncherEstate& out) {
+void command_table::save_for_exec(proto::LauncherEstate& out) {
   rank_.raise(false);
   out.set_last_id(last_id_);
-  logs_.bequeath(out);
+  logs_.save_for_exec(out);
   for (auto& [id, x] : commands_)
-    *out.add_items() = x.bequeath();
+    *out.add_items() = x.save_for_exec();
 }
 
-void command_table::keep_estate() {
-  logs_.keep_estate();
+void command_table::resume_without_exec() {
+  logs_.resume_without_exec();
   for (auto& [id, x] : commands_)
     for (auto fd : {x.exec_status.get(), x.progress.get()})
       fcntl(fd, F_SETFD, FD_CLOEXEC);

@@ -50,10 +50,10 @@ public:
   void lose_node();
 
   /// Saves all commands in *out*, before the launcher execs a new binary.
-  void bequeath(proto::LauncherEstate& out);
+  void save_for_exec(proto::LauncherEstate& out);
 
   /// Undoes `save_for_exec` after the exec has failed.
-  void keep_estate();
+  void resume_without_exec();
 
   // -- properties -------------------------------------------------------------
 
@@ -111,7 +111,7 @@ private:
 
   void send_start(const launcher_command& x);
 
-  void send_news(const launcher_command& x, proto::CommandNews news);
+  void send_progress_update(const launcher_command& x, proto::CommandNews news);
 
   void send_end(const launcher_command& x);
 

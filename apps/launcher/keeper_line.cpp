@@ -22,7 +22,7 @@ struct line_packet {
     header.msg_controllen = control.size();
   }
 
-  line_word word = line_word::closed;
+  keeper_opcode word = keeper_opcode::closed;
   iovec part{&word, 1};
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
   msghdr header{};
@@ -30,7 +30,7 @@ struct line_packet {
 
 } // namespace
 
-bool send_word(int line, line_word x, int passed) {
+bool send_keeper_opcode(int line, keeper_opcode x, int passed) {
   line_packet packet;
   packet.word = x;
   auto* rights = CMSG_FIRSTHDR(&packet.header);
@@ -43,17 +43,17 @@ bool send_word(int line, line_word x, int passed) {
   return sendmsg(line, &packet.header, MSG_DONTWAIT | MSG_NOSIGNAL) == 1;
 }
 
-std::optional<line_message> receive_word(int line) {
+std::optional<keeper_message> receive_keeper_opcode(int line) {
   line_packet packet;
   auto n = recvmsg(line, &packet.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
   if (n < 0 && (errno == EAGAIN || errno == EINTR))
     return std::nullopt;
   if (n <= 0)
-    return line_message{};
+    return keeper_message{};
   auto passed = -1;
   if (auto* rights = CMSG_FIRSTHDR(&packet.header))
     std::memcpy(&passed, CMSG_DATA(rights), sizeof(passed));
-  return line_message{packet.word, unique_fd{passed}};
+  return keeper_message{packet.word, unique_fd{passed}};
 }
 
 } // namespace coppice

@@ -13,7 +13,7 @@
 
 namespace coppice {
 
-enum class line_word : char {
+enum class keeper_opcode : char {
   /// To the launcher: the attached descriptor is the socket of the next node.
   next_node = 'n',
   /// To the launcher: exec the keeper's binary, which may be a new version.
@@ -25,16 +25,16 @@ enum class line_word : char {
   closed = 0,
 };
 
-struct line_message {
-  line_word word = line_word::closed;
+struct keeper_message {
+  keeper_opcode word = keeper_opcode::closed;
   /// The descriptor that was attached to the message, if any.
   unique_fd passed{};
 };
 
 /// Sends a message without blocking, and returns whether that worked.
-bool send_word(int line, line_word x, int passed = -1);
+bool send_keeper_opcode(int line, keeper_opcode x, int passed = -1);
 
 /// Returns the next message without blocking; `nullopt` if there is none.
-std::optional<line_message> receive_word(int line);
+std::optional<keeper_message> receive_keeper_opcode(int line);
 
 } // namespace coppice

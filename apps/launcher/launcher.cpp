@@ -120,13 +120,13 @@ private:
   };
 
   void turn() {
-    if (std::exchange(has_dead_, false))
+    if (std::exchange(needs_reaping_, false))
       commands_.reap();
     auto next = commands_.attend();
     node_.flush();
-    follow_node();
+    report_cleanup_done();
     if (state_ != state::ends)
-      await(has_dead_ ? launch_time{} : next);
+      await(needs_reaping_ ? launch_time{} : next);
   }
 
   /// Waits for input until *deadline*, and handles it.
@@ -149,7 +149,7 @@ private:
     if (fds[2].revents != 0)
       take_signals();
     if (fds[3].revents != 0)
-      follow_keeper();
+      handle_keeper_message();
   }
 
   void read_requests() {
@@ -167,23 +167,23 @@ private:
 
   /// Notifies the keeper once only the commands kept for the next node are
   /// left.
-  void follow_node() {
+  void report_cleanup_done() {
     if (state_ != state::clears || commands_.count_kept() < commands_.size())
       return;
-    state_ = send_word(inherited_.keeper_line(), line_word::keeps)
+    state_ = send_keeper_opcode(inherited_.keeper_line(), keeper_opcode::keeps)
                ? state::keeps
                : state::ends;
   }
 
-  void follow_keeper() {
-    auto x = receive_word(inherited_.keeper_line());
-    if (x && x->word == line_word::closed)
+  void handle_keeper_message() {
+    auto x = receive_keeper_opcode(inherited_.keeper_line());
+    if (x && x->word == keeper_opcode::closed)
       state_ = state::ends;
     if (!x || state_ != state::keeps)
       return;
-    if (x->word == line_word::renew)
-      become_keepers_program();
-    if (x->word != line_word::next_node)
+    if (x->word == keeper_opcode::renew)
+      exec_keeper_binary();
+    if (x->word != keeper_opcode::next_node)
       return;
     // If the launcher is out of descriptors, the passed socket is lost, and the
     // new node exits at once.
@@ -193,9 +193,9 @@ private:
 
   /// Execs the keeper's binary, and passes all state to it. Returns only if the
   /// exec fails.
-  void become_keepers_program() {
+  void exec_keeper_binary() {
     auto all = inherited_;
-    commands_.bequeath(all);
+    commands_.save_for_exec(all);
     set_inheritable(all, true);
     unique_fd file{memfd_create("estate", 0)};
     auto number = std::to_string(file.get());
@@ -207,7 +207,7 @@ private:
                fmt::format("{}: stays the former program: {}", launcher_name,
                            std::strerror(errno)));
     set_inheritable(all, false);
-    commands_.keep_estate();
+    commands_.resume_without_exec();
   }
 
   /// Records which signals arrived, but not how often, since they are merged.
@@ -215,7 +215,7 @@ private:
   bool take_signals() {
     signalfd_siginfo x{};
     while (read(signals_, &x, sizeof(x)) == sizeof(x)) {
-      has_dead_ = has_dead_ || x.ssi_signo == SIGCHLD;
+      needs_reaping_ = needs_reaping_ || x.ssi_signo == SIGCHLD;
       if (x.ssi_signo == SIGTERM && !std::exchange(stopping_, true))
         pass_on_stop();
     }
@@ -237,7 +237,7 @@ private:
   state state_;
   command_table commands_;
   /// A process has ended and must be reaped.
-  bool has_dead_ = true;
+  bool needs_reaping_ = true;
   /// The whole node is being stopped, so commands that exit were killed by
   /// that.
   bool stopping_ = false;

@@ -38,7 +38,7 @@ launcher_command::launcher_command(const proto::LauncherEstate::Item& x)
   lines.append(x.line(), none);
 }
 
-proto::LauncherEstate::Item launcher_command::bequeath() const {
+proto::LauncherEstate::Item launcher_command::save_for_exec() const {
   proto::LauncherEstate::Item out;
   *out.mutable_record() = record;
   *out.mutable_said() = digest.state();

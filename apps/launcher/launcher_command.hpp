@@ -29,7 +29,7 @@ struct launcher_command {
 
   /// Saves the command before the launcher execs a new binary, and keeps its
   /// descriptors open across the exec.
-  proto::LauncherEstate::Item bequeath() const;
+  proto::LauncherEstate::Item save_for_exec() const;
 
   /// Reads a limited amount from the progress pipe, so that a command that
   /// writes endlessly does not starve the others.
@@ -77,7 +77,7 @@ struct launcher_command {
   /// There is a progress update that has not been sent to the node yet.
   bool has_update = false;
   /// Earliest time for the next progress update.
-  launch_time news_at{0};
+  launch_time next_update_at{0};
   /// When `advance_end` is due.
   launch_time check_at = launch_time::max();
 };

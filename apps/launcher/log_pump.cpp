@@ -57,7 +57,7 @@ log_pump::log_pump(const proto::LauncherEstate& estate)
   watch_input(pipes_, alarm_, nullptr);
   for (auto& x : estate.logs())
     add(x.id(), unique_fd{x.pipe()}, unique_fd{x.file()});
-  keep_estate();
+  resume_without_exec();
 }
 
 log_pump::~log_pump() {
@@ -82,7 +82,7 @@ bool log_pump::is_drained(uint64_t id) const {
   });
 }
 
-void log_pump::bequeath(proto::LauncherEstate& out) {
+void log_pump::save_for_exec(proto::LauncherEstate& out) {
   stop();
   set_inheritable(true);
   for (auto& [id, x] : lines_) {
@@ -93,7 +93,7 @@ void log_pump::bequeath(proto::LauncherEstate& out) {
   }
 }
 
-void log_pump::keep_estate() {
+void log_pump::resume_without_exec() {
   set_inheritable(false);
   thread_ = std::thread{[this] { run(); }};
 }

@@ -40,11 +40,11 @@ public:
 
   /// Stops the thread, and saves the descriptors in *out* so they survive an
   /// exec.
-  void bequeath(proto::LauncherEstate& out);
+  void save_for_exec(proto::LauncherEstate& out);
 
   /// Undoes `save_for_exec`: marks the descriptors close-on-exec, and starts
   /// the thread.
-  void keep_estate();
+  void resume_without_exec();
 
 private:
   struct line {

@@ -20,9 +20,9 @@ constexpr auto rank_file = "/proc/self/oom_score_adj";
 
 /// Added to a command's oom_score_adj: it counts as using 50% more of all
 /// memory.
-constexpr int command_handicap = 500;
+constexpr int command_oom_score_offset = 500;
 
-constexpr int highest_rank = 1'000;
+constexpr int max_oom_score_adj = 1'000;
 
 } // namespace
 
@@ -33,7 +33,8 @@ oom_rank::oom_rank() : file_(open(rank_file, O_WRONLY | O_CLOEXEC)) {
 void oom_rank::raise(bool is_raised) {
   if (std::exchange(is_raised_, is_raised) == is_raised)
     return;
-  auto high = std::min(std::max(own_, 0) + command_handicap, highest_rank);
+  auto high
+    = std::min(std::max(own_, 0) + command_oom_score_offset, max_oom_score_adj);
   auto text = std::to_string(is_raised ? high : own_);
   std::ignore = pwrite(file_.get(), text.data(), text.size(), 0);
 }

@@ -15,8 +15,8 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t longest_work = 40;
-constexpr size_t longest_result = 80;
+constexpr size_t max_work_column_chars = 40;
+constexpr size_t max_result_column_chars = 80;
 
 /// Returns why a task failed. Older managers send only an error, and no cause.
 std::string cause_or_error(const proto::Task& x) {
@@ -27,7 +27,7 @@ std::string note_of_run(const proto::Task& x) {
   if (has_failed(x.state()))
     return cause_or_error(x);
   if (x.state() == proto::SUCCEEDED)
-    return clip(printable(x.result()), longest_result);
+    return clip(printable(x.result()), max_result_column_chars);
   return has_ended(x.state()) ? reason_text(x.reason())
                               : x.progress().message();
 }
@@ -43,7 +43,7 @@ std::string render_failed(const std::vector<proto::Task>& xs) {
                                         + ": " + x.command()
                       : x.name().empty() ? x.command()
                                          : x.name()),
-            longest_work),
+            max_work_column_chars),
        state_name(x.state()), render_time(x.changed_ms()), cause_or_error(x)});
   return render_table({"ID", "PRODUCT", "WORK", "STATE", "ENDED", "CAUSE"},
                       rows, {"STATE", "PRODUCT"});

@@ -94,7 +94,7 @@ bool report(text verb, std::span<char*> words) {
 }
 
 /// Execs the first `coppice` in PATH that is not a reporter, if there is one.
-void hand_on(char** argv) {
+void exec_coppice_from_path(char** argv) {
   std::array<char, PATH_MAX> file;
   for (auto rest = variable("PATH"); !rest.empty();) {
     auto n = std::min(rest.find(':'), rest.size());
@@ -134,7 +134,7 @@ int main(int argc, char** argv) {
   if (argc > 2 && report(argv[1], {argv + 2, argv + argc}))
     return 0;
   load_from_node({argv + 1, argv + argc});
-  hand_on(argv);
+  exec_coppice_from_path(argv);
   if (auto* program = std::getenv("COPPICE_PROGRAM"))
     ::execv(argv[0] = program, argv);
   std::perror("coppice: cannot start the node's program");

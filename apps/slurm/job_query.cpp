@@ -92,7 +92,7 @@ job_selection merge_names(const std::vector<job_name>& names) {
 /// Returns the pieces of an array that have been queued, by their numbers.
 result<std::map<uint32_t, proto::Task>>
 get_pieces(session& self, const proto::Task& job, const job_filter& filter,
-           const array_view& view) {
+           const array_selection& view) {
   auto indexes = array_indexes(job);
   std::map<uint32_t, proto::Task> out;
   words detailed;
@@ -116,7 +116,7 @@ get_pieces(session& self, const proto::Task& job, const job_filter& filter,
 }
 
 result<std::vector<job_record>> describe_task(session& self, proto::Task x,
-                                              array_view view,
+                                              array_selection view,
                                               const job_filter& filter) {
   auto now = std::time(nullptr);
   if (x.has_piece()) { // The user has named an element by its own number.
@@ -218,8 +218,8 @@ result<std::vector<job_record>> find_jobs(session& self,
     return tasks.error();
   std::vector<job_record> out;
   for (auto& x : tasks.value()) {
-    const array_view view{selection.value()[parse_task_id(x.id()).value()],
-                          filter.expands_arrays};
+    const array_selection view{selection.value()[parse_task_id(x.id()).value()],
+                               filter.expands_arrays};
     auto records = describe_task(self, std::move(x), view, filter);
     if (!records)
       return records;

@@ -171,13 +171,14 @@ command_result await_job(session& self, const task_id& id) {
   proto::Request request;
   request.mutable_get()->add_ids(to_string(id));
   request.mutable_get()->set_wait_ms(2'000);
-  for (auto has_come = false; !has_come;) {
+  for (auto has_finished = false; !has_finished;) {
     auto reply = self.ask(request);
     if (!reply)
       return reply.error();
-    has_come = std::ranges::all_of(reply.value().get().items(), [](auto& x) {
-      return !x.has_task() || has_ended(x.task().state());
-    });
+    has_finished
+      = std::ranges::all_of(reply.value().get().items(), [](auto& x) {
+          return !x.has_task() || has_ended(x.task().state());
+        });
   }
   auto jobs = find_jobs(self, {.jobs = {{id}}, .ended_since = 0});
   if (!jobs)
@@ -224,7 +225,7 @@ command_result srun_as_job(session& self, const parsed_options& options) {
   if (options.has("jobid"))
     return error{ec::conflict,
                  "--jobid works only inside that job; use 'coppice exec'"};
-  auto [job, step] = divide_srun(options);
+  auto [job, step] = split_srun_options(options);
   auto spec = build_spec(
     self, job, {options.arguments[0], "#!/bin/sh\nexec srun \"$@\"\n", step},
     {});

@@ -138,7 +138,7 @@ void task_reader::finish(const std::string& path) {
                    + "; remove one of them");
   if (auto* x = find_key(section_, "script"); x && out_.exec().script().empty())
     in_.refuse(path + ".script", *x, "is empty");
-  drop_overruled(defaults_, out_);
+  drop_overridden_defaults(defaults_, out_);
   // A default `ram_max` applies only to jobs whose `ram` is set and not above
   // it.
   if (auto& x = out_.exec().resources();

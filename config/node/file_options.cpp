@@ -20,8 +20,9 @@ using namespace option_kinds;
 /// Makes an option with a `std::optional` value, for which the keyword *word*
 /// means no value.
 template <class T, class Field, class Parse, class Print>
-option unless_word(heading x, const char* value_name, const char* word,
-                   Field field, Parse parse, Print print) {
+option optional_unless_keyword(heading x, const char* value_name,
+                               const char* word, Field field, Parse parse,
+                               Print print) {
   return make(
     x, value_name, "", field,
     [=](std::string_view text) -> result<std::optional<T>> {
@@ -38,7 +39,7 @@ option unless_word(heading x, const char* value_name, const char* word,
 }
 
 void add_file_store(std::vector<option>& xs) {
-  xs.push_back(unless_word<proto::Bucket>(
+  xs.push_back(optional_unless_keyword<proto::Bucket>(
     {"files.store",
      "Where new files of tasks are kept: on the managers, in an "
      "S3 bucket, or in a folder of a shared file system. Workers "
@@ -72,7 +73,7 @@ void add_file_store(std::vector<option>& xs) {
 void add_file_limits(std::vector<option>& xs) {
   constexpr size_range sizes{uint64_t{1} << 20, uint64_t{1} << 50};
   auto size_or_auto = [&](heading x, auto field) {
-    xs.push_back(unless_word<uint64_t>(
+    xs.push_back(optional_unless_keyword<uint64_t>(
       x, "SIZE|auto", "auto", field,
       [=](auto text) { return parse_size(text, sizes); }, show_size));
   };
@@ -86,7 +87,7 @@ void add_file_limits(std::vector<option>& xs) {
      "Maximum size of all files on the managers. 'auto' is half of the "
      "smallest manager's disk, and at least 10GiB."},
     [](auto& x) -> auto& { return x.files.max_total_bytes; });
-  xs.push_back(unless_word<std::chrono::milliseconds>(
+  xs.push_back(optional_unless_keyword<std::chrono::milliseconds>(
     {"files.grace", "How long files are kept after the last task or definition "
                     "that names them. 'auto' is 10m, or 7d with files.store."},
     "DURATION|auto", "auto", [](auto& x) -> auto& { return x.files.grace; },

@@ -21,7 +21,7 @@ result<proto::Invitation> read_fleet_invitation(std::string_view text) {
   // The file may also contain what `coppice tls invite` printed on standard
   // error.
   auto lines = decode_text(text);
-  auto x = tls::parse_word(lines.substr(0, lines.find("\ncoppice: ")));
+  auto x = tls::parse_invitation(lines.substr(0, lines.find("\ncoppice: ")));
   if (x && x.value().holder().kind() != proto::Identity::FLEET)
     return error{ec::invalid_argument,
                  "that invitation is for " + describe(x.value().holder())

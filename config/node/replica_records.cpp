@@ -20,7 +20,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr auto order_folder = "damaged.next";
+constexpr auto reset_marker_folder = "damaged.next";
 
 constexpr std::string_view aside_prefix = "damaged-";
 
@@ -71,11 +71,11 @@ result<> record_replica(const fs::path& dir, uint64_t member,
 // -- regeneration -------------------------------------------------------------
 
 result<> order_new_replicas(const fs::path& dir) {
-  return make_durable_folder(dir / order_folder);
+  return make_durable_folder(dir / reset_marker_folder);
 }
 
 result<> set_replicas_aside(const fs::path& dir, uint64_t number) {
-  auto order = dir / order_folder;
+  auto order = dir / reset_marker_folder;
   std::error_code err;
   if (!fs::exists(order, err))
     return ok();

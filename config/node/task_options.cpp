@@ -63,7 +63,7 @@ result<double> parse_growth(option_value text) {
 result<uint64_t> parse_ram(option_value text) {
   if (text == "none")
     return uint64_t{0};
-  auto bytes = parse_size(text, {least_ram_bytes, most_ram_bytes});
+  auto bytes = parse_size(text, {min_task_ram_bytes, max_task_ram_bytes});
   if (!bytes)
     return refuse_value(text, "is not a size from 8M to 1024T with its unit, "
                               "such as 512M or 1.5G");
@@ -400,7 +400,7 @@ std::vector<task_option> command_options() {
      "address space limit for each process, e.g. 4G; most programs map far "
      "more than they use, so you probably want --ram",
      [](spec& to, option_value x) {
-       return set_parsed(parse_size(x, {1, most_ram_bytes}),
+       return set_parsed(parse_size(x, {1, max_task_ram_bytes}),
                          [&](auto n) { limits_in(to).set_memory_bytes(n); });
      }},
     {"memory_growth", "X",
@@ -413,7 +413,7 @@ std::vector<task_option> command_options() {
     {"memory_max", "SIZE",
      "limit for that growth; alone, it implies a growth of 2",
      [](spec& to, option_value x) {
-       return set_parsed(parse_size(x, {1, most_ram_bytes}), [&](auto n) {
+       return set_parsed(parse_size(x, {1, max_task_ram_bytes}), [&](auto n) {
          limits_in(to).set_memory_max_bytes(n);
        });
      }},
@@ -472,7 +472,8 @@ const std::vector<task_option>& task_option_table() {
   return all;
 }
 
-void drop_overruled(const proto::TaskSpec& defaults, proto::TaskSpec& x) {
+void drop_overridden_defaults(const proto::TaskSpec& defaults,
+                              proto::TaskSpec& x) {
   drop_contradicted(defaults.labels_size(), *x.mutable_labels(),
                     labels_contradict);
   drop_contradicted(defaults.pools_size(), *x.mutable_pools(),

@@ -47,7 +47,8 @@ const std::vector<task_option>& task_option_table();
 /// Removes from *x* the labels and pools inherited from *defaults* that its own
 /// labels and pools contradict.
 /// @pre The labels and pools of *x* begin with those of *defaults*.
-void drop_overruled(const proto::TaskSpec& defaults, proto::TaskSpec& x);
+void drop_overridden_defaults(const proto::TaskSpec& defaults,
+                              proto::TaskSpec& x);
 
 /// Parses a priority, -9 to 9.
 result<int32_t> parse_priority(std::string_view text);

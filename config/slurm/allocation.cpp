@@ -107,9 +107,10 @@ private:
       if (count == 0)
         return error{ec::conflict, "--mem-per-gpu needs GPUs"};
       wants_all_ram_ = *mib == 0;
-      out_.ram_mib = *mib == 0 ? 0
-                               : std::clamp(*mib * count, least_ram_bytes >> 20,
-                                            most_ram_bytes >> 20);
+      out_.ram_mib = *mib == 0
+                       ? 0
+                       : std::clamp(*mib * count, min_task_ram_bytes >> 20,
+                                    max_task_ram_bytes >> 20);
     }
     return ok();
   }

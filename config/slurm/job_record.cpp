@@ -302,7 +302,7 @@ job_record describe_job(const proto::Task& x, int64_t now) {
 std::vector<job_record>
 describe_array(const proto::Task& job,
                const std::map<uint32_t, proto::Task>& pieces,
-               const array_view& view, int64_t now) {
+               const array_selection& view, int64_t now) {
   auto indexes = array_indexes(job);
   auto id = parse_task_id(job.id());
   if (!id || indexes.empty())

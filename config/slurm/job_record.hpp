@@ -49,7 +49,7 @@ bool has_own_record(const proto::Task& job, const proto::Task& piece);
 job_record describe_job(const proto::Task& x, int64_t now);
 
 /// Selects which elements of a job array are listed, and how.
-struct array_view {
+struct array_selection {
   /// The array indexes to list; empty for all.
   std::vector<uint32_t> indexes;
   /// Each element gets a record, even if it has not started.
@@ -61,7 +61,7 @@ struct array_view {
 std::vector<job_record>
 describe_array(const proto::Task& job,
                const std::map<uint32_t, proto::Task>& pieces,
-               const array_view& view, int64_t now);
+               const array_selection& view, int64_t now);
 
 /// Returns the record of the step `batch` of a job that has started.
 job_record batch_step_of(job_record x);

@@ -247,7 +247,7 @@ private:
   }
 
   result<> add_singleton() {
-    auto earlier = who_.find_namesakes(spec().name());
+    auto earlier = who_.find_same_name_jobs(spec().name());
     if (!earlier)
       return earlier.error();
     spec().mutable_after_any()->Add(earlier.value().begin(),

@@ -27,7 +27,7 @@ struct submitter {
   /// Returns the ids of the tasks behind a job name such as `12_3`.
   std::function<result<words>(const std::string&)> find_tasks;
   /// Returns the ids of the user's unfinished jobs that have this name.
-  std::function<result<words>(const std::string&)> find_namesakes;
+  std::function<result<words>(const std::string&)> find_same_name_jobs;
 };
 
 struct job_script {

@@ -143,7 +143,8 @@ variables task_environment(const parsed_options& options, const variables& job,
   return out;
 }
 
-std::pair<parsed_options, words> divide_srun(const parsed_options& options) {
+std::pair<parsed_options, words>
+split_srun_options(const parsed_options& options) {
   auto job = options;
   words step;
   for (auto& name : split_list(step_options, " ")) {

@@ -43,6 +43,7 @@ variables task_environment(const parsed_options& options, const variables& job,
 /// Splits the options of an `srun` that is called outside of any job.
 /// @returns The options for a new job, and the arguments for the `srun` that
 ///          runs inside that job.
-std::pair<parsed_options, words> divide_srun(const parsed_options& options);
+std::pair<parsed_options, words>
+split_srun_options(const parsed_options& options);
 
 } // namespace coppice::slurm

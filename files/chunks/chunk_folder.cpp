@@ -24,10 +24,10 @@ namespace {
 constexpr auto drafts_folder = "incoming";
 
 /// Maximum space that chunks leave free in addition to `storage.reserve`.
-constexpr uint64_t room_for_logs = uint64_t{256} << 20;
+constexpr uint64_t log_headroom_bytes = uint64_t{256} << 20;
 
 /// Upload number for this manager's own writes. No sender picks it.
-constexpr uint64_t own_upload = 0;
+constexpr uint64_t local_upload_number = 0;
 
 result<std::string> read_chunk_range(const std::filesystem::path& path,
                                      uint32_t offset, uint32_t size) {
@@ -48,8 +48,9 @@ std::string chunk_subfolder(unsigned number) {
 
 // -- writing ------------------------------------------------------------------
 
-result<> chunk_folder::check_room(uint64_t bytes) const {
-  auto kept_free = reserve_bytes_ + std::min(reserve_bytes_, room_for_logs);
+result<> chunk_folder::check_free_disk_space(uint64_t bytes) const {
+  auto kept_free
+    = reserve_bytes_ + std::min(reserve_bytes_, log_headroom_bytes);
   if (free_bytes_in(dir_.parent_path()) >= kept_free + bytes)
     return ok();
   return error{ec::storage_failure,
@@ -95,7 +96,7 @@ result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
 }
 
 result<> chunk_folder::put(const proto::FileObject& x, std::string_view data) {
-  auto draft = draft_of(x.id(), own_upload);
+  auto draft = draft_of(x.id(), local_upload_number);
   auto done = write_draft(draft, 0, data);
   if (done)
     done = publish(draft, x);
@@ -139,7 +140,7 @@ result<> chunk_folder::write_draft(const std::filesystem::path& draft,
     return unique_fd{
       ::open(draft.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   };
-  if (auto okay = check_room(data.size()); !okay)
+  if (auto okay = check_free_disk_space(data.size()); !okay)
     return okay;
   auto file = open();
   if (!file && errno == ENOENT) {

@@ -41,7 +41,7 @@ public:
   /// Checks that writing *bytes* leaves `storage.reserve` and some headroom
   /// free for the logs, so that tasks without files are still accepted.
   /// @returns `storage_failure`.
-  result<> check_room(uint64_t bytes) const;
+  result<> check_free_disk_space(uint64_t bytes) const;
 
   /// Writes the parts in *x*, then verifies and syncs the chunks to commit.
   /// @returns Those chunks with their checksums; `not_found` if parts of one

@@ -9,7 +9,7 @@ namespace {
 
 /// A goal that is reached when it is older than this is replaced, so that the
 /// gate also waits for the chunks stored in the meantime.
-constexpr auto goal_life = std::chrono::seconds{10};
+constexpr auto goal_refresh_age = std::chrono::seconds{10};
 
 } // namespace
 
@@ -25,7 +25,7 @@ bool chunk_gate::allows(const change& x, const chunk_cluster& cluster,
                || cluster.chunks_of(x.newcomer) >= goal_->last_chunk);
   };
   if (!goal_ || goal_->voters != cluster.voters
-      || (now - goal_->set_at > goal_life && is_reached()))
+      || (now - goal_->set_at > goal_refresh_age && is_reached()))
     goal_ = {cluster.voters, last_chunk, now};
   return is_reached();
 }

@@ -19,9 +19,9 @@ namespace {
 
 using keeper_clock = std::chrono::steady_clock;
 
-constexpr auto longest_fetching = std::chrono::seconds{1};
+constexpr auto max_fetch_time = std::chrono::seconds{1};
 
-constexpr auto least_scrub_pause = std::chrono::seconds{5};
+constexpr auto min_scrub_interval = std::chrono::seconds{5};
 
 constexpr auto abandoned_after = std::chrono::hours{1};
 
@@ -42,11 +42,11 @@ bool chunk_keeper::run_round(const file_access& how, time_point now) {
   auto& head = state.value().head();
   if (!settled_to_)
     settled_to_ = head.last_chunk();
-  look_for_losses();
+  check_for_losses();
   auto has_more = fetch_missing(how, head.last_chunk());
   obstacle_ = has_more ? "" : has_more.error().message;
   if (complete_to_ >= counted_to_)
-    lacking_bytes_ = 0;
+    missing_bytes_ = 0;
   chunks_->cluster.with([&](chunk_cluster& x) {
     x.chunks_to = complete_to_;
     x.is_fetching = complete_to_ < settled_to_;
@@ -55,20 +55,20 @@ bool chunk_keeper::run_round(const file_access& how, time_point now) {
   if (now >= scrub_at_)
     scrub_at_ = now
                 + std::max<keeper_clock::duration>(
-                  least_scrub_pause, rest_after(200, [&] { scrub(); }));
+                  min_scrub_interval, rest_after(200, [&] { scrub(); }));
   if (std::tuple store{head.least_ticket_ms(), head.own_bytes(),
                        head.last_chunk()};
       store != cleaned_for_ && now >= clean_at_)
     clean_at_ = now + rest_after(50, [&] {
-                  if (delete_orphans(how) && review_lost())
+                  if (delete_orphans(how) && reconcile_lost())
                     cleaned_for_ = store;
                 });
   return has_more && has_more.value();
 }
 
 std::string chunk_keeper::trouble() const {
-  if (lacking_bytes_ > 0)
-    return "it lacks " + render_bytes(lacking_bytes_) + " of the stored files, "
+  if (missing_bytes_ > 0)
+    return "it lacks " + render_bytes(missing_bytes_) + " of the stored files, "
            + (obstacle_.empty() ? "and copies them from the other managers"
                                 : "and cannot copy them: " + obstacle_);
   if (lost_.empty())
@@ -86,7 +86,7 @@ result<proto::SweepFilesReply> chunk_keeper::rows_after(uint64_t number) const {
 
 // -- fetching -----------------------------------------------------------------
 
-void chunk_keeper::look_for_losses() {
+void chunk_keeper::check_for_losses() {
   auto misses = chunks_->folder.take_misses();
   // Ignore misses for chunks that were erased just before they were read.
   std::erase_if(misses, [this](uint64_t number) {
@@ -102,7 +102,7 @@ void chunk_keeper::look_for_losses() {
   auto has_new_peer = peers > std::exchange(peers_, peers);
   // If one file is missing, others may be too, so check all chunks again.
   if (!misses.empty() || (has_new_peer && !lost_.empty()))
-    complete_to_ = counted_to_ = lacking_bytes_ = 0;
+    complete_to_ = counted_to_ = missing_bytes_ = 0;
 }
 
 void chunk_keeper::log_losses(const std::set<uint64_t>& numbers) {
@@ -115,7 +115,7 @@ void chunk_keeper::log_losses(const std::set<uint64_t>& numbers) {
 
 result<bool> chunk_keeper::fetch_missing(const file_access& how,
                                          uint64_t last_chunk) {
-  auto until = keeper_clock::now() + longest_fetching;
+  auto until = keeper_clock::now() + max_fetch_time;
   auto is_due = [&] { return keeper_clock::now() >= until; };
   while (complete_to_ < last_chunk) {
     auto page = rows_after(complete_to_);
@@ -130,7 +130,7 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
       if (!chunks_->folder.has(x)) {
         if (x.number() > settled_to_)
           break;
-        done = count_lacking(how, settled_to_.value_or(0));
+        done = count_missing_bytes(how, settled_to_.value_or(0));
         auto data = fetch_from_peers(how, chunks_->snapshot(), x, 0, x.size());
         if (!data && data.error().code == ec::not_found)
           absent.push_back(x);
@@ -138,7 +138,7 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
           done = data ? chunks_->folder.put(x, data.value()) : data.error();
         if (!done)
           break;
-        lacking_bytes_ -= std::min<uint64_t>(lacking_bytes_, x.size());
+        missing_bytes_ -= std::min<uint64_t>(missing_bytes_, x.size());
       }
       lost_.erase(x.number());
       reached = x.number();
@@ -156,8 +156,8 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
   return false;
 }
 
-result<> chunk_keeper::count_lacking(const file_access& how,
-                                     uint64_t last_chunk) {
+result<> chunk_keeper::count_missing_bytes(const file_access& how,
+                                           uint64_t last_chunk) {
   counted_to_ = std::max(counted_to_, complete_to_);
   while (counted_to_ < last_chunk && !how.is_cancelled()) {
     auto page = rows_after(counted_to_);
@@ -168,7 +168,7 @@ result<> chunk_keeper::count_lacking(const file_access& how,
     for (auto& x : page.value().objects()) {
       counted_to_ = std::min(x.number(), last_chunk);
       if (x.number() <= last_chunk && !chunks_->folder.has(x))
-        lacking_bytes_ += x.size();
+        missing_bytes_ += x.size();
     }
   }
   return ok();
@@ -185,7 +185,7 @@ result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
     request.add_find(x.id());
     numbers.insert(x.number());
   }
-  auto current = ask_store(how, std::move(request));
+  auto current = query_store(how, std::move(request));
   if (!current)
     return current.error();
   proto::Request report;
@@ -201,7 +201,7 @@ result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
   log_losses(newly_lost);
   if (!report.has_store_files())
     return ok();
-  auto reply = ask_one(how, std::move(report));
+  auto reply = send_one_request(how, std::move(report));
   return reply ? result<>{ok()} : reply.error();
 }
 
@@ -248,7 +248,7 @@ result<> chunk_keeper::delete_orphans(const file_access& how) {
   return ok();
 }
 
-result<> chunk_keeper::review_lost() {
+result<> chunk_keeper::reconcile_lost() {
   std::map<uint64_t, std::string> still_lost;
   for (auto next = lost_.begin(); next != lost_.end();) {
     proto::SweepFilesRequest request;

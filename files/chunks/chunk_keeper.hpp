@@ -47,14 +47,14 @@ private:
 
   /// Restarts the check of all chunks if a local chunk has disappeared, or a
   /// newly connected peer may have a lost one.
-  void look_for_losses();
+  void check_for_losses();
 
   /// Fetches missing chunks from other managers, and advances `complete_to_`.
   /// @returns Whether it has stopped only because its time was up.
   result<bool> fetch_missing(const file_access& how, uint64_t last_chunk);
 
-  /// Adds the missing chunks after `counted_to_` to `lacking_bytes_`.
-  result<> count_lacking(const file_access& how, uint64_t last_chunk);
+  /// Adds the missing chunks after `counted_to_` to `missing_bytes_`.
+  result<> count_missing_bytes(const file_access& how, uint64_t last_chunk);
 
   void log_losses(const std::set<uint64_t>& numbers);
 
@@ -67,7 +67,7 @@ private:
   result<> delete_orphans(const file_access& how);
 
   /// Forgets the lost chunks that were erased or stored again.
-  result<> review_lost();
+  result<> reconcile_lost();
 
   manager_chunks_ptr chunks_;
 
@@ -81,7 +81,7 @@ private:
   std::optional<uint64_t> settled_to_;
 
   /// Size of the missing chunks from `complete_to_` up to `counted_to_`.
-  uint64_t lacking_bytes_ = 0;
+  uint64_t missing_bytes_ = 0;
   uint64_t counted_to_ = 0;
 
   /// Why the last round could not fetch missing chunks; empty if it could.

@@ -21,7 +21,8 @@ std::vector<uint64_t> peer_backlog::send(const chunk_cluster& cluster,
   std::vector<uint64_t> out;
   for (auto member : all) {
     auto& x = peers_[member];
-    x.is_behind |= x.open > most_behind && x.open - most_behind > min_open;
+    x.is_behind
+      |= x.open > max_extra_pending && x.open - max_extra_pending > min_open;
     if (is_commit || !x.is_behind)
       out.push_back(member);
   }

@@ -19,7 +19,7 @@ class peer_backlog {
 public:
   /// A manager is skipped once it has this many more unanswered requests than
   /// the fastest voter.
-  static constexpr size_t most_behind = 128;
+  static constexpr size_t max_extra_pending = 128;
 
   /// Returns the connected members to send the next request to, and counts the
   /// request as pending for each.

@@ -28,7 +28,7 @@ bool look_at(int dir, const std::string& path, struct stat& out) {
 }
 
 /// Stats many sorted paths, reusing the open parent folder between calls.
-struct path_viewer {
+struct stat_cursor {
   /// Returns zeros if there is no such entry.
   struct stat stat_path(const std::string& path) {
     auto above = std::string_view{path}.substr(0, path.rfind('/') + 1);
@@ -99,7 +99,7 @@ bool input_copy::clean(target_folder& in, manifest_ptr wanted) {
                   : !x.entry && leads_to_entry(*wanted_, path);
   };
   is_complete_ = former == wanted_;
-  path_viewer viewer{in.top()};
+  stat_cursor viewer{in.top()};
   // A folder comes before its contents.
   for (auto i = placed_.begin(); i != placed_.end();) {
     auto& [path, x] = *i;
@@ -188,7 +188,7 @@ void input_copy::record(target_folder& in, std::chrono::nanoseconds timeout) {
       info.st_ctim = {};
 }
 
-bool shows_all_writes(const std::filesystem::path& dir) {
+bool ctime_tracks_all_writes(const std::filesystem::path& dir) {
   unique_fd clock{::open(dir.c_str(), O_DIRECTORY | O_CLOEXEC)};
   // Network file systems, whose timestamps may be stale, do not support
   // O_TMPFILE.

@@ -68,6 +68,6 @@ private:
 
 /// Returns whether each write to a file in *dir* changes its ctime, even one
 /// through a mapping.
-bool shows_all_writes(const std::filesystem::path& dir);
+bool ctime_tracks_all_writes(const std::filesystem::path& dir);
 
 } // namespace coppice

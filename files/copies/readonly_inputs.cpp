@@ -32,7 +32,7 @@ constexpr auto copies_file = ".readonly";
 
 /// File next to a copy that holds its `digest_stamps`, its size and its
 /// top-level paths.
-constexpr auto facts_file = "facts";
+constexpr auto info_file = "facts";
 
 constexpr std::string_view changed_input_text
   = "this or another task has changed a read-only input, or made a hard link "
@@ -64,9 +64,9 @@ std::string digest_stamps(const fs::path& copy) {
   return std::to_string(sum);
 }
 
-struct copy_facts {
-  explicit copy_facts(const fs::path& copy)
-    : outermost(read_texts(copy.parent_path() / facts_file)) {
+struct readonly_copy_info {
+  explicit readonly_copy_info(const fs::path& copy)
+    : outermost(read_texts(copy.parent_path() / info_file)) {
     if (outermost.size() < 2)
       return;
     is_unchanged = outermost[0] == digest_stamps(copy);
@@ -90,8 +90,8 @@ size_t find_above(std::string_view path, const auto& test) {
 
 /// Writes the files, and retries through short outages. Failing would lose the
 /// progress, because the cache deletes incomplete copies.
-result<> place_patiently(file_access how, const manifest& xs,
-                         target_folder& to) {
+result<> place_with_retries(file_access how, const manifest& xs,
+                            target_folder& to) {
   transfer_retries retries{transfer_kind::inputs};
   how.fills_cache = false;
   how.on_progress = [&, show = how.on_progress](uint64_t done, uint64_t all) {
@@ -105,7 +105,7 @@ result<> place_patiently(file_access how, const manifest& xs,
   }
 }
 
-result<> make_copy(const file_access& how, const attempt_place& at,
+result<> make_copy(const file_access& how, const attempt_context& at,
                    const std::string& tree, const fs::path& copy) {
   auto read = read_manifests(how, {tree});
   if (!read)
@@ -123,7 +123,7 @@ result<> make_copy(const file_access& how, const attempt_place& at,
     return file_refusal(above, "cannot be given to the task", errno);
   auto done = !to ? to.error() : at.disk ? at.disk->claim(at.folder, xs) : ok();
   if (done)
-    done = place_patiently(how, xs, to.value());
+    done = place_with_retries(how, xs, to.value());
   if (!done)
     return done;
   if (at.disk)
@@ -141,14 +141,14 @@ result<> make_copy(const file_access& how, const attempt_place& at,
     if (find_above(x.path(), [&](auto above) { return find_entry(xs, above); })
         == std::string::npos)
       info.append(x.path()) += '\0';
-  return replace_file(copy.parent_path() / facts_file, info);
+  return replace_file(copy.parent_path() / info_file, info);
 }
 
 /// Returns the folder and info of an unmodified copy of *tree*. Downloads the
 /// copy if it is missing or was changed.
-result<std::pair<fs::path, copy_facts>> obtain_copy(const file_access& how,
-                                                    const attempt_place& at,
-                                                    const std::string& tree) {
+result<std::pair<fs::path, readonly_copy_info>>
+obtain_copy(const file_access& how, const attempt_context& at,
+            const std::string& tree) {
   environment_shelf::order order{
     at.owner ? tree + '-' + std::to_string(at.owner->user) : tree, at.folder,
     [&](auto& folder) { return make_copy(how, at, tree, folder / "env"); }};
@@ -157,12 +157,12 @@ result<std::pair<fs::path, copy_facts>> obtain_copy(const file_access& how,
       how.on_stage("waiting for a read-only input that is being fetched");
     return !how.is_cancelled();
   };
-  order.is_asked_since = [](int64_t) { return true; };
+  order.is_requested_since = [](int64_t) { return true; };
   for (auto tries = 0; tries < 2; ++tries) {
     auto copy = how.readonly_inputs->obtain(order);
     if (!copy)
       return copy.error();
-    if (copy_facts info{copy.value()}; info.is_unchanged)
+    if (readonly_copy_info info{copy.value()}; info.is_unchanged)
       return std::pair{copy.value(), std::move(info)};
     how.readonly_inputs->discard(copy.value());
   }
@@ -219,7 +219,7 @@ result<> add_links(const std::map<std::string, fs::path, std::less<>>& copies,
 
 } // namespace
 
-result<> link_readonly_inputs(const file_access& how, const attempt_place& at,
+result<> link_readonly_inputs(const file_access& how, const attempt_context& at,
                               const proto::TaskFiles& files, manifest& inputs) {
   std::map<std::string, fs::path, std::less<>> copies;
   std::string list;
@@ -248,12 +248,12 @@ std::vector<fs::path> readonly_copies_of(const fs::path& folder) {
   return {all.begin(), all.end()};
 }
 
-result<> check_readonly_inputs(const attempt_place& at) {
+result<> check_readonly_inputs(const attempt_context& at) {
   if (at.readonly_home.empty())
     return ok();
   auto is_unchanged = [&](const fs::path& copy) {
     return copy.parent_path().parent_path().parent_path() == at.readonly_home
-           && copy_facts{copy}.is_unchanged;
+           && readonly_copy_info{copy}.is_unchanged;
   };
   if (std::ranges::all_of(readonly_copies_of(at.folder), is_unchanged))
     return ok();
@@ -264,7 +264,7 @@ bool is_changed_input(const error& x) {
   return x.message == changed_input_text;
 }
 
-bool is_readonly_link(const attempt_place& at, const fs::path& path) {
+bool is_readonly_link(const attempt_context& at, const fs::path& path) {
   std::error_code ignored;
   auto target = at.readonly_home.empty() ? "" : read_symlink(path, ignored);
   if (!target.native().starts_with(at.readonly_home.native() + '/'))

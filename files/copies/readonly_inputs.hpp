@@ -17,7 +17,7 @@ namespace coppice {
 /// Downloads the read-only inputs that the worker does not have, and adds links
 /// to them to *inputs*. Removes the entries of *inputs* that the links replace.
 /// @returns `invalid_argument` if another input would change a copy.
-result<> link_readonly_inputs(const file_access& how, const attempt_place& at,
+result<> link_readonly_inputs(const file_access& how, const attempt_context& at,
                               const proto::TaskFiles& files, manifest& inputs);
 
 /// Returns the copies that the attempt or instance in *folder* has links to.
@@ -25,13 +25,13 @@ std::vector<std::filesystem::path>
 readonly_copies_of(const std::filesystem::path& folder);
 
 /// Checks that the read-only inputs of an attempt are unmodified.
-result<> check_readonly_inputs(const attempt_place& at);
+result<> check_readonly_inputs(const attempt_context& at);
 
 /// Returns whether *x* is the error of `check_readonly_inputs`.
 bool is_changed_input(const error& x);
 
 /// Returns whether *path* is one of the links that `link_readonly_inputs` adds.
-bool is_readonly_link(const attempt_place& at,
+bool is_readonly_link(const attempt_context& at,
                       const std::filesystem::path& path);
 
 } // namespace coppice

@@ -110,9 +110,10 @@ void spare_inputs::prune(clock::duration age) {
 bool spare_inputs::open() {
   std::call_once(opened_, [this] {
     remove_folder(dir_);
-    is_fit_ = ::mkdir(dir_.c_str(), 0700) == 0 && shows_all_writes(dir_);
+    is_usable_
+      = ::mkdir(dir_.c_str(), 0700) == 0 && ctime_tracks_all_writes(dir_);
   });
-  return is_fit_;
+  return is_usable_;
 }
 
 } // namespace coppice

@@ -68,7 +68,7 @@ private:
   const std::filesystem::path dir_;
   const size_t max_folders_;
   std::once_flag opened_;
-  bool is_fit_ = false;
+  bool is_usable_ = false;
   std::mutex lock_;
   std::condition_variable returned_;
   /// Folders that attempts are using, by path.

@@ -29,7 +29,7 @@ result<> work_disk::claim(const std::filesystem::path& attempt,
   if (claims_.contains(attempt))
     return ok();
   auto may_borrow
-    = limits_.lends_reserve && (borrower_.empty() || borrower_ == attempt);
+    = limits_.may_use_reserve && (borrower_.empty() || borrower_ == attempt);
   if (free < claimed_ + bytes + (may_borrow ? 0 : limits_.reserve_bytes)) {
     refused_[attempt] = bytes;
     return error{
@@ -65,13 +65,13 @@ void work_disk::release(const std::filesystem::path& attempt) {
 uint64_t work_disk::tend() {
   spares.prune(std::chrono::seconds{10});
   make_room(0);
-  auto wanted = least_wanted();
+  auto wanted = min_refused_bytes();
   if (readonly_inputs_)
     readonly_inputs_->prune(wanted);
   return wanted;
 }
 
-uint64_t work_disk::least_wanted() {
+uint64_t work_disk::min_refused_bytes() {
   std::lock_guard guard{lock_};
   return refused_.empty() ? 0
                           : std::ranges::min_element(refused_, {}, [](auto& x) {
@@ -84,7 +84,7 @@ uint64_t work_disk::make_room(uint64_t more) {
   if (auto free = free_bytes_in(dir_); free >= wanted)
     return free;
   spares.prune({});
-  cache_->give_way(wanted);
+  cache_->evict_until_free(wanted);
   return free_bytes_in(dir_);
 }
 

@@ -17,7 +17,7 @@ public:
     /// The option `storage.reserve`.
     uint64_t reserve_bytes = 0;
     /// Whether one attempt at a time may use the reserve.
-    bool lends_reserve = false;
+    bool may_use_reserve = false;
     size_t spare_folders = 0;
   };
 
@@ -53,7 +53,7 @@ public:
 
 private:
   /// Returns the smallest size that a waiting attempt needs; 0 if none waits.
-  uint64_t least_wanted();
+  uint64_t min_refused_bytes();
 
   /// Tries to free *more* bytes beyond the claims and the reserve, and returns
   /// the free disk space.

@@ -25,7 +25,7 @@ constexpr int64_t failure_memory_ms = 600'000;
 
 /// An unused environment is not evicted for space within this time, so that the
 /// next piece of a job can find it.
-constexpr int64_t least_shelf_ms = 60'000;
+constexpr int64_t min_cached_ms = 60'000;
 
 constexpr auto record_suffix = ".record";
 
@@ -108,7 +108,7 @@ result<fs::path> environment_shelf::obtain(const order& x) {
   auto last = failures_.extract(x.hash);
   guard.unlock();
   auto is_known = last && x.attempt <= last.mapped().attempt
-                  && !x.is_asked_since(last.mapped().at_ms);
+                  && !x.is_requested_since(last.mapped().at_ms);
   auto done = is_known ? last.mapped().why : build(x);
   guard.lock();
   busy_.erase(x.hash);
@@ -191,7 +191,7 @@ void environment_shelf::prune(uint64_t wanted_bytes) {
       = bytes > limits_.max_bytes
         || free_bytes_in(dir_) < limits_.reserve_bytes + wanted_bytes;
     if ((now - used_ms >= limits_.keep.count()
-         || (lacks_room && now - used_ms >= least_shelf_ms))
+         || (lacks_room && now - used_ms >= min_cached_ms))
         && remove(x.first))
       bytes -= x.second;
     else if (!discarded_in(dir_ / x.first).empty())

@@ -47,7 +47,8 @@ public:
     uint64_t attempt = 1;
     /// Returns whether the build was requested again after it failed at the
     /// given Unix time.
-    std::function<bool(int64_t)> is_asked_since = [](int64_t) { return false; };
+    std::function<bool(int64_t)> is_requested_since
+      = [](int64_t) { return false; };
     /// Returns whether the folder of an earlier build can still be used.
     std::function<bool(const std::filesystem::path&)> is_current
       = [](const std::filesystem::path&) { return true; };

@@ -49,7 +49,7 @@ constexpr auto network_faults = std::to_array<std::string_view>(
 /// Registries count a GET of a manifest against the pull limit, but not a HEAD.
 enum class registry_method : uint8_t { head, get };
 
-struct registry_answer {
+struct registry_response {
   CURLcode code = CURLE_OK;
   long status = 0;
   curl_off_t retry_after_s = 0;
@@ -63,11 +63,11 @@ size_t append_answer(char* bytes, size_t, size_t n, void* to) {
            : 0;
 }
 
-registry_answer ask_registry(const s3::curl_library& curl,
-                             registry_method method, const std::string& url,
-                             const std::string& login,
-                             const std::string& token = {}) {
-  registry_answer out;
+registry_response ask_registry(const s3::curl_library& curl,
+                               registry_method method, const std::string& url,
+                               const std::string& login,
+                               const std::string& token = {}) {
+  registry_response out;
   auto* easy = curl.easy_init();
   auto* headers = curl.slist_append(nullptr, accept_manifests);
   if (!token.empty())
@@ -111,10 +111,10 @@ std::string challenge_value(const std::string& head, const std::string& name) {
   return rest.substr(at, rest.find('"', at) - at);
 }
 
-registry_answer ask_for_manifest(const s3::curl_library& curl,
-                                 registry_method method, const image_name& x,
-                                 const std::string& scheme,
-                                 const std::string& login) {
+registry_response request_manifest(const s3::curl_library& curl,
+                                   registry_method method, const image_name& x,
+                                   const std::string& scheme,
+                                   const std::string& login) {
   auto url
     = scheme + x.registry + "/v2/" + x.repository + "/manifests/" + x.version;
   auto response = ask_registry(curl, method, url, "");
@@ -193,7 +193,7 @@ error describe_outage(const s3::curl_library& curl, const image_name& x,
                  : "")};
 }
 
-error describe_refusal(const image_name& x, const registry_answer& response) {
+error describe_refusal(const image_name& x, const registry_response& response) {
   auto text = "the registry " + x.registry + " answers "
               + std::to_string(response.status);
   if (response.status == 401)
@@ -211,18 +211,18 @@ error describe_refusal(const image_name& x, const registry_answer& response) {
 /// Asks for a manifest, unless the registry has asked for a delay.
 /// @returns An error only for failures that another HTTP method would not
 ///          avoid.
-result<registry_answer> query_registry(registry_method method,
-                                       const image_name& x,
-                                       const std::string& login) {
+result<registry_response> query_registry(registry_method method,
+                                         const image_name& x,
+                                         const std::string& login) {
   auto curl = s3::load_curl();
   if (!curl)
     return error{ec::invalid_argument, curl.error().message};
   auto key = registry_delays::key(x, login, method);
   if (auto okay = registry_delays::all().check(key); !okay)
     return okay.error();
-  auto response = ask_for_manifest(*curl.value(), method, x, "https://", login);
+  auto response = request_manifest(*curl.value(), method, x, "https://", login);
   if (response.code == CURLE_SSL_CONNECT_ERROR && x.is_local())
-    response = ask_for_manifest(*curl.value(), method, x, "http://", login);
+    response = request_manifest(*curl.value(), method, x, "http://", login);
   if (response.code != CURLE_OK)
     return describe_outage(*curl.value(), x, response.code);
   auto why = describe_refusal(x, response);

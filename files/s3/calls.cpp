@@ -29,10 +29,10 @@ constexpr size_t parallel_calls = 4;
 constexpr int max_call_tries = 4;
 
 /// Maximum delay before the first retry. It doubles with each retry.
-constexpr auto first_call_pause = std::chrono::milliseconds{200};
+constexpr auto first_call_backoff = std::chrono::milliseconds{200};
 
 /// A connection that makes no progress for so long is given up.
-constexpr long silent_seconds = 10;
+constexpr long stall_timeout_seconds = 10;
 
 /// Borrows a libcurl multi handle from a pool, so that the handle's connections
 /// are reused between calls of `run_calls`.
@@ -150,7 +150,7 @@ public:
                           ? "; that is a former address, and the present one "
                             "lacks the object, so copy the bucket there"
                           : "")};
-    auto pause = first_call_pause * (1 << (tries_ - 1));
+    auto pause = first_call_backoff * (1 << (tries_ - 1));
     due_ = call_clock::now() + pause * (50 + std::random_device{}() % 51) / 100;
     return false;
   }
@@ -179,8 +179,8 @@ private:
         ("aws:amz:" + call_.bucket.region() + ":s3").c_str());
     set(CURLOPT_PROTOCOLS_STR, "http,https");
     set(CURLOPT_NOSIGNAL, 1L);
-    set(CURLOPT_CONNECTTIMEOUT, silent_seconds);
-    set(CURLOPT_LOW_SPEED_TIME, silent_seconds);
+    set(CURLOPT_CONNECTTIMEOUT, stall_timeout_seconds);
+    set(CURLOPT_LOW_SPEED_TIME, stall_timeout_seconds);
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);
     set(CURLOPT_ERRORBUFFER, why_.data());
     if (call_.what == call::verb::remove)

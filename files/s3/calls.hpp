@@ -60,7 +60,7 @@ result<key_page> list_keys(const proto::Bucket& bucket,
 result<> create_store(const proto::Bucket& x);
 
 /// Returns whether an error came from a bucket rather than from the cluster.
-inline bool is_of_bucket(const error& x) {
+inline bool is_bucket_error(const error& x) {
   return x.message.starts_with("S3 ") || x.message.starts_with("files.keys")
          || x.message.starts_with("files.store: ");
 }

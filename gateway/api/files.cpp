@@ -23,9 +23,9 @@ namespace coppice::api {
 namespace {
 
 /// Enough retries for a download to survive a change of leader.
-constexpr int most_download_failures = 20;
+constexpr int max_download_failures = 20;
 
-constexpr auto download_pause = std::chrono::milliseconds{500};
+constexpr auto download_retry_delay = std::chrono::milliseconds{500};
 
 /// Finds a task's output tree, and reads its objects one at a time. Each object
 /// is verified before any of it is sent to the client.
@@ -110,9 +110,9 @@ private:
 
   step on_refusal(const error& why) {
     if (!has_begun_ || why.code == ec::not_found
-        || ++failures_ == most_download_failures)
+        || ++failures_ == max_download_failures)
       return fail(why);
-    return {std::nullopt, {}, false, download_pause};
+    return {std::nullopt, {}, false, download_retry_delay};
   }
 
   std::string task_;

@@ -15,7 +15,7 @@ namespace coppice::api {
 namespace {
 
 /// Maximum time between keep-alives. nginx closes a silent response after 60 s.
-constexpr std::chrono::seconds longest_text_silence{30};
+constexpr std::chrono::seconds max_text_silence{30};
 
 /// Recognises only a plain "gzip", without a q-value. Missing one is harmless,
 /// since an unencoded response is still correct.
@@ -33,9 +33,9 @@ bool asks_for_gzip(const call& x) {
 
 /// Sends keep-alives on an idle endless text stream: an empty block with gzip,
 /// otherwise a line of text.
-class lively_text : public stream {
+class keep_alive_stream : public stream {
 public:
-  lively_text(stream_ptr text, bool uses_gzip)
+  keep_alive_stream(stream_ptr text, bool uses_gzip)
     : text_(std::move(text)),
       uses_gzip_(uses_gzip) {
     // nop
@@ -55,7 +55,7 @@ public:
     if (!is_endless_ || out.cut)
       return out;
     silence_ += out.pause;
-    auto is_due = !out.part.empty() || silence_ >= longest_text_silence;
+    auto is_due = !out.part.empty() || silence_ >= max_text_silence;
     if (is_due)
       silence_ = {};
     if (uses_gzip_)
@@ -99,7 +99,7 @@ stream_ptr with_life_signs(const call& x, stream_ptr text) {
   // get keep-alives even without gzip.
   if (!uses_gzip && !x.is_http_1_0)
     return text;
-  return std::make_unique<lively_text>(std::move(text), uses_gzip);
+  return std::make_unique<keep_alive_stream>(std::move(text), uses_gzip);
 }
 
 } // namespace coppice::api

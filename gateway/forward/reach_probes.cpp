@@ -9,12 +9,12 @@ namespace coppice::forward {
 
 namespace {
 
-constexpr uint32_t failed_probes = 2;
+constexpr uint32_t unreachable_after_failures = 2;
 
-constexpr size_t most_open_probes = 16;
+constexpr size_t max_open_probes = 16;
 
 /// Interval between probes of a reachable node.
-constexpr auto probe_pause = std::chrono::seconds{5};
+constexpr auto reach_probe_interval = std::chrono::seconds{5};
 
 } // namespace
 
@@ -27,8 +27,9 @@ void reach_probes::update(const proto::ServicesReply& x) {
         targets_.insert(before.extract(key));
         targets_[key].address = place.address();
       }
-  std::erase_if(before,
-                [](auto& y) { return y.second.failures < failed_probes; });
+  std::erase_if(before, [](auto& y) {
+    return y.second.failures < unreachable_after_failures;
+  });
   targets_.merge(before);
 }
 
@@ -40,7 +41,7 @@ void reach_probes::forget(const std::string& node, uint64_t incarnation) {
 std::vector<std::pair<worker_key, std::string>>
 reach_probes::due(time_point now) {
   std::vector<std::pair<worker_key, std::string>> out;
-  for (; open_ < most_open_probes; ++open_) {
+  for (; open_ < max_open_probes; ++open_) {
     auto next = std::ranges::min_element(targets_, {},
                                          [](auto& x) { return x.second.due; });
     if (next == targets_.end() || next->second.due > now)
@@ -58,14 +59,14 @@ bool reach_probes::settle(const worker_key& node, bool is_reached,
   if (i == targets_.end())
     return false;
   auto& x = i->second;
-  x.due = is_reached ? now + probe_pause : now;
-  return is_reached ? std::exchange(x.failures, 0) >= failed_probes
-                    : ++x.failures == failed_probes;
+  x.due = is_reached ? now + reach_probe_interval : now;
+  return is_reached ? std::exchange(x.failures, 0) >= unreachable_after_failures
+                    : ++x.failures == unreachable_after_failures;
 }
 
 void reach_probes::report(proto::ServicesRequest& out) const {
   for (auto& [key, x] : targets_)
-    if (x.failures >= failed_probes)
+    if (x.failures >= unreachable_after_failures)
       (*out.mutable_unreached())[key.node] = key.incarnation;
 }
 

@@ -13,7 +13,7 @@ namespace {
 
 /// Returns whether the gateway serves this path itself on `http.listen`, even
 /// if the host name belongs to a service.
-bool stays_with_gateway(std::string_view target, bool is_api_client) {
+bool is_gateway_path(std::string_view target, bool is_api_client) {
   auto path = path_of(target);
   path = path.substr(0, path.find('?'));
   // Health checks need no token, so their callers cannot be told from a
@@ -33,9 +33,8 @@ service_route_ptr route_by_host(const http::request& x,
     = routes.find_host(host_name(http::find_header(x.headers, "host")));
   if (!route)
     return nullptr;
-  auto is_served = x.at_public_port
-                     ? route->is_public
-                     : !stays_with_gateway(x.target, is_api_client);
+  auto is_served = x.at_public_port ? route->is_public
+                                    : !is_gateway_path(x.target, is_api_client);
   return is_served ? route : nullptr;
 }
 
@@ -50,7 +49,7 @@ result<service_target> whole_target(std::string_view target,
 }
 
 /// Returns whether applications trust this header as coming from their proxy.
-bool speaks_for_proxy(std::string name) {
+bool is_proxy_header(std::string name) {
   // CGI and similar interfaces treat '_' and '-' in header names alike.
   std::ranges::replace(name, '_', '-');
   return name.starts_with("x-forwarded-") || name == "forwarded"
@@ -116,7 +115,7 @@ http::body_plan plan_for(const service_route& x, uint64_t whole_bytes) {
 
 void add_forwarded(http::request& x, const service_target& to) {
   if (x.at_public_port)
-    std::erase_if(x.headers, [](auto& y) { return speaks_for_proxy(y.first); });
+    std::erase_if(x.headers, [](auto& y) { return is_proxy_header(y.first); });
   auto offer = [&](std::string_view name, std::string value) {
     if (!value.empty() && http::find_header(x.headers, name).empty())
       x.headers.emplace_back(name, std::move(value));

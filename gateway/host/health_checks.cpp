@@ -19,18 +19,18 @@ using ms = std::chrono::milliseconds;
 /// serving soon.
 constexpr ms start_interval{100};
 
-constexpr ms least_patience{1'000};
+constexpr ms min_check_timeout{1'000};
 
 constexpr ms probe_interval{1'000};
 
 constexpr ms gauge_interval{2'000};
 
-constexpr ms gauge_patience{10'000};
+constexpr ms gauge_timeout{10'000};
 
 /// How long a gauge may have no value before users get a warning.
 constexpr ms gauge_grace{15'000};
 
-constexpr size_t most_gauge_bytes = size_t{8} << 20;
+constexpr size_t max_gauge_page_bytes = size_t{8} << 20;
 
 ms interval_of(const local_service& x) {
   return ms{std::clamp<int64_t>(x.health_interval_ms, 10, 3'600'000)};
@@ -41,7 +41,7 @@ std::string path_of(const proto::ServiceGauge& x) {
 }
 
 result<double> value_of(const proto::ServiceGauge& x,
-                        const process_answer& page) {
+                        const process_response& page) {
   if (!page.trouble.empty())
     return error{ec::not_found, page.trouble};
   if (page.status != 200)
@@ -57,7 +57,8 @@ result<double> value_of(const proto::ServiceGauge& x,
 /// @returns Why one has no value; empty if all have one.
 std::string record_gauges(local_services& to, const instance_key& key,
                           const std::vector<proto::ServiceGauge>& gauges,
-                          const std::string& path, const process_answer& page) {
+                          const std::string& path,
+                          const process_response& page) {
   std::string trouble;
   for (auto& x : gauges) {
     if (path_of(x) != path)
@@ -104,13 +105,13 @@ void health_checks::tick(time now) {
 
 void health_checks::ask(const instance_key& key, const local_service& what,
                         const process_question& x,
-                        std::function<void(entry&, process_answer)> done) {
-  ask_process(links_, what, x,
-              [to = weak_from_this(), key, f = std::move(done)](auto answer) {
-                auto self = to.lock();
-                if (self && self->entries_.contains(key))
-                  f(self->entries_.at(key), std::move(answer));
-              });
+                        std::function<void(entry&, process_response)> done) {
+  query_process(links_, what, x,
+                [to = weak_from_this(), key, f = std::move(done)](auto answer) {
+                  auto self = to.lock();
+                  if (self && self->entries_.contains(key))
+                    f(self->entries_.at(key), std::move(answer));
+                });
 }
 
 // -- health -------------------------------------------------------------------
@@ -126,7 +127,7 @@ void health_checks::check_health(const instance_key& key,
   auto question = (request.empty() ? "a connection" : request)
                   + " to 127.0.0.1:" + std::to_string(what.port)
                   + ", the port in PORT, ";
-  ask(key, what, {request, std::max(pause, least_patience)},
+  ask(key, what, {request, std::max(pause, min_check_timeout)},
       [this, key, question, meter = what.answers](entry& y, auto answer) {
         auto failed = !answer.trouble.empty();
         if (failed && answer.status == 0 && y.has_started)
@@ -139,8 +140,8 @@ void health_checks::on_health(const instance_key& key, entry& x,
                               const std::string& trouble) {
   x.health.is_in_flight = false;
   x.failures = trouble.empty() ? 0 : x.failures + 1;
-  auto is_healthy
-    = trouble.empty() || (x.is_healthy && x.failures < most_failed_looks);
+  auto is_healthy = trouble.empty()
+                    || (x.is_healthy && x.failures < unhealthy_after_failures);
   if (is_healthy != x.is_healthy)
     log::info("instance {} of service {} is {}", key.who.instance,
               key.who.service,
@@ -177,7 +178,7 @@ void health_checks::read_gauges(const instance_key& key,
       trouble = known.trouble;
     if (!known.reading.begin(now, gauge_interval))
       continue;
-    ask(key, what, {"GET " + path, gauge_patience, most_gauge_bytes},
+    ask(key, what, {"GET " + path, gauge_timeout, max_gauge_page_bytes},
         [this, key, path, now, gauges = what.gauges](entry& y, auto answer) {
           auto& read = y.pages[path];
           read.reading.is_in_flight = false;

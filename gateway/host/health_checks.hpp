@@ -15,7 +15,7 @@
 namespace coppice::forward {
 
 /// Number of failed checks in a row that make a process unhealthy.
-inline constexpr uint32_t most_failed_looks = 2;
+inline constexpr uint32_t unhealthy_after_failures = 2;
 
 /// Checks at intervals whether processes are healthy and whether they hang, and
 /// reads their gauges. Records the findings in `local_services`.
@@ -70,7 +70,7 @@ private:
   /// this node when the response arrives.
   void ask(const instance_key& key, const local_service& what,
            const process_question& x,
-           std::function<void(entry&, process_answer)> done);
+           std::function<void(entry&, process_response)> done);
 
   void check_health(const instance_key& key, const local_service& what,
                     entry& x, time now);

@@ -10,10 +10,10 @@ namespace coppice::forward {
 
 namespace {
 
-class question_listener : public delivery_listener {
+class query_listener : public delivery_listener {
 public:
-  question_listener(process_question x, std::shared_ptr<answer_meter> meter,
-                    std::function<void(process_answer)> done)
+  query_listener(process_question x, std::shared_ptr<answer_meter> meter,
+                 std::function<void(process_response)> done)
     : question_(std::move(x)),
       meter_(std::move(meter)),
       done_(std::move(done)) {
@@ -66,18 +66,17 @@ private:
 
   process_question question_;
   std::shared_ptr<answer_meter> meter_;
-  std::function<void(process_answer)> done_;
-  process_answer answer_;
+  std::function<void(process_response)> done_;
+  process_response answer_;
 };
 
 } // namespace
 
-void ask_process(upstreams& links, const local_service& what,
-                 const process_question& x,
-                 std::function<void(process_answer)> done) {
+void query_process(upstreams& links, const local_service& what,
+                   const process_question& x,
+                   std::function<void(process_response)> done) {
   auto address = "127.0.0.1:" + std::to_string(what.port);
-  auto to
-    = std::make_shared<question_listener>(x, what.answers, std::move(done));
+  auto to = std::make_shared<query_listener>(x, what.answers, std::move(done));
   if (x.request.empty()) {
     to->link = links.knock(address, x.patience, to);
     return;

@@ -26,7 +26,7 @@ struct process_question {
   size_t most_bytes = 0;
 };
 
-struct process_answer {
+struct process_response {
   /// HTTP status; 0 if there was no response, or only a connection was tested.
   unsigned status = 0;
   std::string body{};
@@ -37,8 +37,8 @@ struct process_answer {
 /// Sends a request to a process, and records any response as a sign of life. A
 /// status of 400 or more is a failure. Calls *done* later, unless *links* is
 /// closed first.
-void ask_process(upstreams& links, const local_service& what,
-                 const process_question& x,
-                 std::function<void(process_answer)> done);
+void query_process(upstreams& links, const local_service& what,
+                   const process_question& x,
+                   std::function<void(process_response)> done);
 
 } // namespace coppice::forward

@@ -31,10 +31,10 @@ void connection::on_first_byte(bool is_local) {
     return n < 0 && errno == EAGAIN ? await_first_byte(is_local) : close();
   if (first == tls::handshake_byte) {
     limit(core_.limits.header);
-    socket_.shake_hands({how.context(), fd},
-                        [self = shared_from_this()](auto x) {
-                          self->on_handshake(std::move(x));
-                        });
+    socket_.do_handshake({how.context(), fd},
+                         [self = shared_from_this()](auto x) {
+                           self->on_handshake(std::move(x));
+                         });
   } else if (how.takes_plain || (is_local && !how.only_nodes)) {
     // Not `read_idle`: a request has already arrived, and is served even if the
     // server is stopping.

@@ -37,9 +37,9 @@ public:
   explicit secure_socket(tcp_socket&& x) : tcp_socket(std::move(x)) {}
 
   /// Begins TLS. *f* gets the errors of `tls::session::failure`.
-  void shake_hands(tls::session x, std::function<void(result<>)> f) {
+  void do_handshake(tls::session x, std::function<void(result<>)> f) {
     tls_ = std::move(x);
-    go_on_shaking(std::move(f));
+    continue_handshake(std::move(f));
   }
 
   tls::session& session() noexcept {
@@ -96,7 +96,7 @@ public:
   }
 
   void shutdown(shutdown_type what, error_code& code) {
-    tls_.say_goodbye();
+    tls_.send_close_notify();
     tcp_socket::shutdown(what, code);
   }
 
@@ -138,8 +138,8 @@ private:
     });
   }
 
-  void go_on_shaking(std::function<void(result<>)> f) {
-    auto state = tls_.shake_hands();
+  void continue_handshake(std::function<void(result<>)> f) {
+    auto state = tls_.do_handshake();
     if (state == tls::progress::done) {
       tls_.read_ahead();
       return f(ok());
@@ -151,7 +151,7 @@ private:
                  if (failed || !is_open())
                    f(error{ec::unreachable, "the handshake takes too long"});
                  else
-                   go_on_shaking(std::move(f));
+                   continue_handshake(std::move(f));
                });
   }
 

@@ -17,7 +17,7 @@ namespace coppice::api {
 
 namespace {
 
-constexpr size_t most_logged_bytes = 1'024;
+constexpr size_t max_logged_bytes = 1'024;
 
 constexpr std::string_view token_letters
   = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
@@ -51,14 +51,14 @@ void add_text_field(std::string& out, const char* name, std::string_view text) {
     return;
   auto safe = without_tokens(text);
   out.append(",\"").append(name).append("\":\"");
-  for (auto c : std::string_view{safe}.substr(0, most_logged_bytes)) {
+  for (auto c : std::string_view{safe}.substr(0, max_logged_bytes)) {
     auto byte = static_cast<unsigned char>(c);
     if (byte < 0x20 || byte > 0x7E || c == '"' || c == '\\')
       out += fmt::format("%{:02X}", byte);
     else
       out += c;
   }
-  out += safe.size() > most_logged_bytes ? "...\"" : "\"";
+  out += safe.size() > max_logged_bytes ? "...\"" : "\"";
 }
 
 std::string utc_stamp(std::chrono::system_clock::time_point x) {

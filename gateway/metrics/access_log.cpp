@@ -25,7 +25,7 @@ namespace coppice::api {
 namespace {
 
 /// Minimum time between two warnings about the same file.
-constexpr auto warning_pause = std::chrono::minutes{1};
+constexpr auto warning_interval = std::chrono::minutes{1};
 
 /// A file that is reopened by name after log rotation.
 class rotated_file {
@@ -123,7 +123,7 @@ struct access_log::writer {
     auto now = std::chrono::steady_clock::now();
     if ((failure == 0 && dropped == reported) || now < next_warning)
       return;
-    next_warning = now + warning_pause;
+    next_warning = now + warning_interval;
     reported = dropped;
     if (failure != 0)
       log::warn("cannot write the access log {}: {}; requests are served, but "

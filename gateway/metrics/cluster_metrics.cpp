@@ -351,7 +351,7 @@ void add_memory(metrics_page& out, const std::vector<service_series>& xs,
              [](auto& x) { return metric_number(x.largest); });
 }
 
-void add_instances(metrics_page& out, const cluster_numbers& cluster) {
+void add_instances(metrics_page& out, const cluster_metric_data& cluster) {
   std::vector<service_series> xs;
   for (auto& x : cluster.services->services())
     if (!x.removed())
@@ -421,7 +421,7 @@ void add_regenerations(metrics_page& out, const proto::RegenerationsReply& x) {
 
 } // namespace
 
-std::string render_cluster(const cluster_numbers& x, size_t max_count) {
+std::string render_cluster(const cluster_metric_data& x, size_t max_count) {
   metrics_page out;
   out.single("coppice_cluster_up", "gauge",
              "1 if the cluster answered all questions of this scrape in time.",

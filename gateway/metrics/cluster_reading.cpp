@@ -10,7 +10,7 @@
 
 namespace coppice::api {
 
-bool cluster_numbers::is_complete() const {
+bool cluster_metric_data::is_complete() const {
   return groups && nodes && counts && triggers && services && memory
          && regenerations;
 }
@@ -82,7 +82,7 @@ void cluster_reading::take_triggers(proto::TriggersReply& page) {
   for (auto& x : *page.mutable_triggers())
     *triggers_.add_triggers() = std::move(x);
   triggers_.set_next(page.next());
-  if (page.next().empty() || triggers_.triggers_size() >= most_triggers)
+  if (page.next().empty() || triggers_.triggers_size() >= max_scraped_triggers)
     numbers_.triggers = std::move(triggers_);
   else
     next_.emplace_back().mutable_triggers()->set_after(page.next());

@@ -12,7 +12,7 @@
 namespace coppice::api {
 
 /// The cluster's replies for one scrape. A field is absent if its query failed.
-struct cluster_numbers {
+struct cluster_metric_data {
   /// Returns whether all replies are present, not counting `files`.
   bool is_complete() const;
 
@@ -34,7 +34,7 @@ struct cluster_numbers {
 class cluster_reading {
 public:
   /// No more pages of triggers are asked for once there are this many.
-  static constexpr int most_triggers = 5'000;
+  static constexpr int max_scraped_triggers = 5'000;
 
   cluster_reading();
 
@@ -49,7 +49,7 @@ public:
     return next_.empty() && unanswered_ == 0;
   }
 
-  const cluster_numbers& numbers() const noexcept {
+  const cluster_metric_data& numbers() const noexcept {
     return numbers_;
   }
 
@@ -58,7 +58,7 @@ private:
 
   void take_triggers(proto::TriggersReply& page);
 
-  cluster_numbers numbers_;
+  cluster_metric_data numbers_;
 
   /// The pages of triggers received so far.
   proto::TriggersReply triggers_;

@@ -96,11 +96,11 @@ void upstream_link::on_connected(error_code code) {
   socket_.non_blocking(true, ignored);
   auto& keys = core_->keys;
   if (keys && what_.to_listener && !does_without_tls_) {
-    socket_.shake_hands({keys->get()->for_cluster, socket_.native_handle(),
-                         tls::service_protocol},
-                        [self = shared_from_this()](auto x) {
-                          self->on_handshake(std::move(x));
-                        });
+    socket_.do_handshake({keys->get()->for_cluster, socket_.native_handle(),
+                          tls::service_protocol},
+                         [self = shared_from_this()](auto x) {
+                           self->on_handshake(std::move(x));
+                         });
     return;
   }
   read();

@@ -14,9 +14,9 @@ namespace coppice {
 namespace {
 
 /// Lists the changed options that take effect only with the next attempt.
-std::string later_options(const proto::SpecChange& change,
-                          const proto::TaskSpec& before,
-                          const proto::TaskSpec& after) {
+std::string options_for_next_attempt(const proto::SpecChange& change,
+                                     const proto::TaskSpec& before,
+                                     const proto::TaskSpec& after) {
   std::string out;
   for (auto& key : changed_options(change, before, after))
     if (!applies_at_once(key))
@@ -47,7 +47,7 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
              const change_target& x, const proto::TaskSpec& after) {
   std::vector<std::string> out;
   auto& job = x.row.job();
-  auto later = later_options(request.change(), x.spec, after);
+  auto later = options_for_next_attempt(request.change(), x.spec, after);
   auto is_running = x.row.state() == proto::LEASED && !job.flow()
                     && (!x.row.has_job() || job.leased() > 0);
   if (is_running && !later.empty() && !request.now())

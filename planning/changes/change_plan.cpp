@@ -74,7 +74,7 @@ std::string why_not_allowed(const table_view& view,
 
 /// Replaces a relative delay with an absolute start time, so that repeating the
 /// request or starting the job later does not postpone the start again.
-void fix_start(proto::TaskSpec& x, int64_t date_ms) {
+void pin_start_time(proto::TaskSpec& x, int64_t date_ms) {
   if (!x.has_delay() || x.has_not_before())
     return;
   *x.mutable_not_before()
@@ -132,7 +132,7 @@ proto::SpecChange change_for(const table_view& view, const change_target& x,
 /// Builds the command for one request.
 class change_builder {
 public:
-  change_builder(const table_view& view, const change_terms& terms,
+  change_builder(const table_view& view, const change_context& terms,
                  proto::ChangeCommand& out)
     : view_(view),
       terms_(terms),
@@ -165,7 +165,7 @@ public:
                            || ends_backoff(request, x));
     set_spec(x, after.value(), item);
     auto done
-      = x.row.in_run() ? set_for_turns(x, request.change(), item) : ok();
+      = x.row.in_run() ? set_for_job_starts(x, request.change(), item) : ok();
     if (done)
       done = add_parts(x, filled.value());
     return done ? after : done.error();
@@ -214,9 +214,9 @@ private:
 
   /// Stores the change of a run's job, so that it also applies whenever the run
   /// starts that job later.
-  result<> set_for_turns(const change_target& x,
-                         const proto::SpecChange& change,
-                         proto::ChangeCommand::Item& item) const {
+  result<> set_for_job_starts(const change_target& x,
+                              const proto::SpecChange& change,
+                              proto::ChangeCommand::Item& item) const {
     if (get_change(view_, x.id).ByteSizeLong() > max_part_bytes)
       return error{ec::invalid_argument,
                    "the job has been changed too often; correct its flow"};
@@ -268,7 +268,7 @@ private:
   }
 
   const table_view& view_;
-  const change_terms& terms_;
+  const change_context& terms_;
   proto::ChangeCommand& out_;
   kind_table kinds_ = built_in_kinds();
   size_t part_bytes_ = 0;
@@ -291,8 +291,8 @@ result<change_target> find_allowed(const table_view& view,
 } // namespace
 
 result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
-                                const change_terms& terms) {
-  fix_start(*x.mutable_change()->mutable_values(), terms.date_ms);
+                                const change_context& terms) {
+  pin_start_time(*x.mutable_change()->mutable_values(), terms.date_ms);
   auto target = find_allowed(view, x);
   if (!target)
     return target.error();

@@ -16,7 +16,7 @@
 namespace coppice {
 
 /// The settings and the time that planning a change depends on.
-struct change_terms {
+struct change_context {
   /// The option `task.max_payload`, in bytes.
   size_t max_payload = 0;
   /// Unix time in milliseconds.
@@ -31,7 +31,7 @@ struct change_plan {
 
 /// Checks a change, and makes the new specs of the task and of its parts.
 result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
-                                const change_terms& terms);
+                                const change_context& terms);
 
 /// The input files before and after a change, and the checkpoints that the new
 /// inputs must be compatible with.

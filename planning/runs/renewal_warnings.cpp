@@ -25,10 +25,10 @@ namespace {
 constexpr size_t max_described_jobs = 5;
 
 /// Compares the jobs of a run, and of the runs in it, with new definitions.
-class renewal_review {
+class definition_comparison {
 public:
-  renewal_review(const table_view& view, const proto::FlowRun& latest,
-                 bool keeps_progress)
+  definition_comparison(const table_view& view, const proto::FlowRun& latest,
+                        bool keeps_progress)
     : view_(view),
       latest_(latest),
       keeps_progress_(keeps_progress) {}
@@ -125,7 +125,7 @@ std::string warn_of_renewal(const table_view& view,
       || !parse_message(spec, x.spec()))
     return {};
   auto id = to_attempt_key(x.ids(0), 0).task;
-  renewal_review review{view, spec.flow(), x.keeps_progress()};
+  definition_comparison review{view, spec.flow(), x.keeps_progress()};
   review.add_run(id, to_string(id), spec.flow().flow());
   return review.text();
 }

@@ -57,7 +57,7 @@ std::string render_end(const proto::RunEnd& x, std::string_view prefix,
 
 } // namespace
 
-void lose_result(proto::RunEnd& x, const std::string& why) {
+void mark_result_lost(proto::RunEnd& x, const std::string& why) {
   x.clear_result();
   x.mutable_error()->set_code(std::string{lost_code});
   x.mutable_error()->set_message(why);
@@ -69,7 +69,7 @@ std::string data_of_end(const proto::RunEnd& x, const std::string& of,
     return out;
   auto shorter = x;
   if (!x.result().empty())
-    lose_result(shorter, "it does not fit into the 16 KiB of an event");
+    mark_result_lost(shorter, "it does not fit into the 16 KiB of an event");
   // Escapes make a text up to six times as long.
   auto& error = *shorter.mutable_error();
   error.set_message(clean_utf8(error.message(), max_end_note));
@@ -90,7 +90,7 @@ std::string note_of_end(const proto::RunEnd& x) {
 
 void set_result_from_note(proto::RunEnd& x, const std::string& note) {
   if (note.starts_with(lost_note))
-    lose_result(x, note.substr(lost_note.size()));
+    mark_result_lost(x, note.substr(lost_note.size()));
   else
     x.set_result(note);
 }

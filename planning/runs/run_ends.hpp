@@ -14,7 +14,7 @@ namespace coppice {
 
 /// Replaces the result of a successful run with an error that has the code
 /// "result_lost" and explains why the result is missing.
-void lose_result(proto::RunEnd& x, const std::string& why);
+void mark_result_lost(proto::RunEnd& x, const std::string& why);
 
 /// Returns the data of the event `ended:OF` or `failed:OF`, within
 /// `max_event_data`.

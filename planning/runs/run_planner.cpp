@@ -20,7 +20,7 @@ namespace {
 
 /// Maximum number of jobs decided for one run before the planner moves on to
 /// the next run.
-constexpr size_t turns_at_a_time = 200;
+constexpr size_t max_jobs_per_visit = 200;
 
 /// Approximate limit on the rows and bytes that one call of `next` handles, to
 /// keep read transactions short.
@@ -37,7 +37,8 @@ run_record to_record(const proto::TaskRow& x) {
 }
 
 /// Returns whether any run or job that contains the task is paused.
-bool is_held_above(const table_view& view, task_id id, proto::TaskRow row) {
+bool has_paused_ancestor(const table_view& view, task_id id,
+                         proto::TaskRow row) {
   while (auto above = get_parent(view, id, row)) {
     if (above->paused())
       return true;
@@ -269,7 +270,7 @@ void run_planner::refresh(const table_view& view, const task_id& id,
   if (run.row.attempt() != before.attempt())
     run.is_dropped = false;
   if (run.row.attempt() != 1 || run.row.cancel_requested())
-    run.start = punctuality::settled;
+    run.start = start_deadline_state::settled;
   // The tables may be ahead of the calls of `changed`, and a new round may have
   // a different spec.
   if (run.row.attempt() != before.attempt()
@@ -277,7 +278,7 @@ void run_planner::refresh(const table_view& view, const task_id& id,
     run.graph.reset();
     makers_.erase(id);
   }
-  run.is_held = run.row.paused() || is_held_above(view, id, run.row);
+  run.is_held = run.row.paused() || has_paused_ancestor(view, id, run.row);
   if (!run.graph)
     return load(view, id, run);
   for (auto place : std::exchange(run.touched, {}))
@@ -303,7 +304,7 @@ void run_planner::plan(const table_view& view, const task_id& id,
     return;
   if (!take_places(id, run))
     return plan_wait(view, id, run, out);
-  if (run.start == punctuality::late && records_waits_)
+  if (run.start == start_deadline_state::late && records_waits_)
     return out.late.push_back(id);
   if (run.is_held)
     return;
@@ -315,7 +316,7 @@ void run_planner::plan(const table_view& view, const task_id& id,
 
 void run_planner::plan_turns(const table_view& view, const task_id& id,
                              live_run& run) {
-  for (size_t n = 0; n == 0 || (n < turns_at_a_time && has_room()); ++n) {
+  for (size_t n = 0; n == 0 || (n < max_jobs_per_visit && has_room()); ++n) {
     if (!run.graph)
       return;
     auto decided = run.graph->decide(1);

@@ -116,7 +116,7 @@ public:
 private:
   /// The state of a run's `within` deadline: not reached yet, missed, or no
   /// longer relevant.
-  enum class punctuality : uint8_t { open, late, settled };
+  enum class start_deadline_state : uint8_t { open, late, settled };
 
   struct live_run {
     /// `nullopt` if the run must be loaded from the tables.
@@ -145,7 +145,7 @@ private:
     /// Time in which a job must start; 0 means no limit.
     int64_t within_ms = 0;
     /// Whether the run has met or missed *within_ms*.
-    punctuality start = punctuality::open;
+    start_deadline_state start = start_deadline_state::open;
     /// The current round ends without starting any job.
     bool is_dropped = false;
     /// The run, or something that it is part of, is paused.

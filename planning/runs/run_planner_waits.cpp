@@ -58,7 +58,7 @@ bool run_planner::take_places(const task_id& id, live_run& run) {
   if (has_places(id, run))
     return true;
   for (auto& x : run.places) {
-    places_.line_up(x, id);
+    places_.enqueue_run(x, id);
     // Which runs have begun is known only once all have been read.
     if (has_begun || (unread_.empty() && places_.next(x) == id))
       places_.take(x, id);
@@ -102,7 +102,7 @@ void run_planner::plan_wait(const table_view& view, const task_id& id,
   if (run.is_dropped) {
     step_aside(id, run);
     plan_end(view, id, run);
-  } else if (records_waits_ && run.start == punctuality::late) {
+  } else if (records_waits_ && run.start == start_deadline_state::late) {
     out.late.push_back(id);
   } else if (records_waits_ && run.row.job().queued_ms() == 0) {
     auto& item = *out.queued.add_items();
@@ -123,7 +123,7 @@ void run_planner::overlap(const task_id& id, live_run& run, run_plan& out) {
   auto is_surplus = places_.count_without_place(trigger) > max_queued
                     && *others.rbegin() == id;
   run.is_dropped = run.overlap == proto::OVERLAP_SKIP
-                   || run.start == punctuality::late || is_surplus;
+                   || run.start == start_deadline_state::late || is_surplus;
   if (run.is_dropped || run.overlap != proto::OVERLAP_REPLACE)
     return;
   for (auto& other : others)
@@ -134,18 +134,19 @@ void run_planner::overlap(const task_id& id, live_run& run, run_plan& out) {
 
 void run_planner::check_within(const table_view& view, const task_id& id,
                                live_run& run, const group_time& now) {
-  auto is_due = run.start == punctuality::open && run.within_ms > 0
+  auto is_due = run.start == start_deadline_state::open && run.within_ms > 0
                 && age_of_run(run.row, now) >= run.within_ms;
-  if (is_due || run.start == punctuality::late)
-    run.start = has_yet_to_start(view, id, run.row) ? punctuality::late
-                                                    : punctuality::settled;
+  if (is_due || run.start == start_deadline_state::late)
+    run.start = has_yet_to_start(view, id, run.row)
+                  ? start_deadline_state::late
+                  : start_deadline_state::settled;
 }
 
 void run_planner::check_wait(const table_view& view, const task_id& id,
                              live_run& run, const group_time& now) {
-  auto was_late = run.start == punctuality::late;
+  auto was_late = run.start == start_deadline_state::late;
   check_within(view, id, run, now);
-  if (was_late || run.start == punctuality::late)
+  if (was_late || run.start == start_deadline_state::late)
     enqueue(id, run);
   // The proposal to mark this run as queued, or to cancel the run that it
   // replaces, may have been lost.

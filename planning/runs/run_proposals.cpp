@@ -182,7 +182,7 @@ run_proposals::describe(const proto::FinishCommand::Item& end) const {
   out.set_is_nested(run.in_run());
   out.set_is_alert(is_about_failure(spec.event()));
   if (!end.result_lost().empty())
-    lose_result(out, end.result_lost());
+    mark_result_lost(out, end.result_lost());
   return out;
 }
 

@@ -30,7 +30,8 @@ run_fate fate_in(const proto::Reply& reply, size_t place) {
     return {};
   auto is_own = why.code() == static_cast<uint32_t>(ec::invalid_argument)
                 || why.code() == static_cast<uint32_t>(ec::forbidden);
-  return {is_own ? run_fate::hopeless : run_fate::refused, why.message()};
+  return {is_own ? run_fate::failed_for_good : run_fate::refused,
+          why.message()};
 }
 
 void add_outcomes(const proto::Reply& x, const std::vector<int>& places,
@@ -40,7 +41,7 @@ void add_outcomes(const proto::Reply& x, const std::vector<int>& places,
     if (outcome.what == run_fate::started)
       continue;
     auto& why = *all.mutable_items(places[i])->mutable_error();
-    why.set_code(static_cast<uint32_t>(outcome.what == run_fate::hopeless
+    why.set_code(static_cast<uint32_t>(outcome.what == run_fate::failed_for_good
                                          ? ec::invalid_argument
                                          : ec::overloaded));
     why.set_message(outcome.why);

@@ -27,10 +27,10 @@ namespace coppice {
 inline constexpr int64_t retry_pause_s = 1;
 
 /// Age from which a run counts as late, in seconds.
-inline constexpr int64_t fresh_s = 60;
+inline constexpr int64_t late_after_s = 60;
 
 /// Maximum number of late runs that start for a trigger.
-inline constexpr size_t max_late = 100;
+inline constexpr size_t max_late_runs = 100;
 
 /// A run that must start.
 struct due_run {
@@ -62,7 +62,7 @@ struct run_fate {
     /// The start was refused, and must be retried a little later.
     refused,
     /// The run can never start.
-    hopeless,
+    failed_for_good,
   };
   kind what = started;
   std::string why{};

@@ -55,7 +55,7 @@ bool belongs_to_alert(const table_view& view, const proto::RunEnd& x) {
 
 /// Returns the names of the events that a failed run causes, whether or not a
 /// trigger waits for them.
-std::set<std::string> alarms_for(const proto::RunEnd& x) {
+std::set<std::string> failure_events_of(const proto::RunEnd& x) {
   std::set<std::string> out;
   // For a nested run, the outer run decides whether the failure matters.
   if (!has_failed(x.state()) || x.is_nested() || x.is_alert())
@@ -140,7 +140,7 @@ plan_end_news(const table_view& view, const proto::EndedRequest& x,
     for (auto& of : std::set{run.flow(), run.trigger()})
       if (auto name = std::string{ended_prefix} + of; is_awaited(name))
         out.events.push_back(make_end_event(run, of, name));
-    auto alarms = alarms_for(run);
+    auto alarms = failure_events_of(run);
     std::erase_if(alarms, std::not_fn(is_awaited));
     if (alarms.empty() || belongs_to_alert(view, run))
       continue;

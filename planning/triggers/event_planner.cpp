@@ -25,7 +25,7 @@ namespace {
 
 /// Approximate limit on the events read in one batch. An event counts once for
 /// each trigger that waits for it.
-constexpr size_t max_taken = 1'000;
+constexpr size_t max_events_per_batch = 1'000;
 
 int64_t seconds_of(const proto::Event& x) {
   return x.at_ms() / 1'000;
@@ -43,10 +43,11 @@ choose(const proto::Schedule& rules, const firing_place& here,
   std::vector<event_queue::event_ptr> late;
   std::vector<event_queue::event_ptr> out;
   for (auto& x : xs) {
-    auto has_waited = x->name().starts_with(again_prefix);
-    (now - seconds_of(*x) > fresh_s && !has_waited ? late : out).push_back(x);
+    auto has_waited = x->name().starts_with(repeated_event_prefix);
+    (now - seconds_of(*x) > late_after_s && !has_waited ? late : out)
+      .push_back(x);
   }
-  auto max_runs = rules.missed() == proto::MISSED_ALL    ? max_late
+  auto max_runs = rules.missed() == proto::MISSED_ALL    ? max_late_runs
                   : rules.missed() == proto::MISSED_ONCE ? size_t{out.empty()}
                                                          : size_t{0};
   auto first
@@ -74,7 +75,7 @@ std::vector<std::string> node_events(const proto::Trigger& x) {
   auto& on = x.schedule().on();
   std::vector<std::string> out{on.begin(), on.end()};
   out.push_back(std::string{fired_prefix} + x.name());
-  out.push_back(std::string{again_prefix} + x.name());
+  out.push_back(std::string{repeated_event_prefix} + x.name());
   return out;
 }
 
@@ -144,7 +145,7 @@ void event_planner::fill_queues(const table_view& view, firing_desk& desk,
   size_t ready = 0;
   for (auto& [trigger, queue] : queues_)
     ready += queue.is_stuck() || queue.is_open() ? 0 : queue.fresh().size();
-  if (ready >= max_taken)
+  if (ready >= max_events_per_batch)
     return;
   for (auto& [trigger, events] : take_events(view)) {
     if (desk.here.node.empty())
@@ -199,10 +200,10 @@ event_planner::take_events(const table_view& view) {
         out[trigger].push_back(shared);
         count += cost_of(trigger, x);
       }
-    return count < max_taken;
+    return count < max_events_per_batch;
   });
   // A restore leaves a gap after the last row.
-  if (count < max_taken)
+  if (count < max_events_per_batch)
     seen_ = std::max(seen_, get_node_list_head(view).last_event);
   return out;
 }

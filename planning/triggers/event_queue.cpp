@@ -22,7 +22,7 @@ namespace {
 
 /// Number of tries to wait after an obstacle clears before backlogged events
 /// are repeated, so that the nodes can begin to follow events.
-constexpr int relay_patience = 3;
+constexpr int relay_delay_tries = 3;
 
 proto::BacklogChange backlog_change(const std::string& trigger, uint64_t event,
                                     proto::BacklogChange::Step step) {
@@ -37,7 +37,7 @@ proto::BacklogChange backlog_change(const std::string& trigger, uint64_t event,
 
 bool is_wanted(const proto::Schedule& rules, const proto::Event& event) {
   if (event_name(event).starts_with(fired_prefix)
-      || event.name().starts_with(again_prefix))
+      || event.name().starts_with(repeated_event_prefix))
     return true;
   if (std::find(rules.on().begin(), rules.on().end(), event_name(event))
         == rules.on().end()
@@ -162,9 +162,12 @@ bool event_queue::relay(turn& x, const proto::Event& event,
                         const due_run& run) {
   // Unwanted events are recorded by the nodes themselves.
   if (get_format(x.view) >= backlog_format && !x.why_unwanted(event)) {
-    clear_tries_
-      = x.obstacle.empty() ? std::min(clear_tries_, relay_patience) + 1 : 0;
-    is_stuck_ = clear_tries_ <= (run.is_backlogged ? relay_patience : 0);
+    tries_since_obstacle_
+      = x.obstacle.empty()
+          ? std::min(tries_since_obstacle_, relay_delay_tries) + 1
+          : 0;
+    is_stuck_
+      = tries_since_obstacle_ <= (run.is_backlogged ? relay_delay_tries : 0);
     if (is_stuck_)
       return false;
     if (run.is_backlogged)

@@ -91,7 +91,7 @@ private:
   bool may_have_backlog_ = true;
 
   /// Number of tries since `relay` last met an obstacle.
-  int clear_tries_ = 0;
+  int tries_since_obstacle_ = 0;
 };
 
 /// Returns whether an event is too old for a trigger with these rules.

@@ -19,7 +19,7 @@ namespace coppice {
 proto::NoteCommand repeat_event(const std::string& trigger,
                                 const proto::Event& x) {
   proto::NoteCommand out;
-  out.set_name(std::string{again_prefix} + trigger);
+  out.set_name(std::string{repeated_event_prefix} + trigger);
   out.set_key(std::to_string(x.number()));
   out.set_text("the nodes of trigger " + trigger + " can start it for event "
                + out.key());
@@ -29,8 +29,9 @@ proto::NoteCommand repeat_event(const std::string& trigger,
 }
 
 std::string first_number(const proto::Event& x) {
-  return x.name().starts_with(again_prefix) ? x.key()
-                                            : std::to_string(x.number());
+  return x.name().starts_with(repeated_event_prefix)
+           ? x.key()
+           : std::to_string(x.number());
 }
 
 bool has_owner(const table_view& view, const std::string& service) {

@@ -18,7 +18,7 @@
 namespace coppice {
 
 /// Prefix of the name of a repeated event; the name of its trigger follows.
-inline constexpr std::string_view again_prefix = "again:";
+inline constexpr std::string_view repeated_event_prefix = "again:";
 
 /// Returns the event that repeats *x* for the nodes of one trigger.
 proto::NoteCommand repeat_event(const std::string& trigger,

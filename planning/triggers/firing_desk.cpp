@@ -16,13 +16,13 @@ namespace coppice {
 namespace {
 
 /// Maximum length of the reason stored for a firing that did not start.
-constexpr size_t longest_reason = 1'000;
+constexpr size_t max_skip_reason_bytes = 1'000;
 
 /// Refusals for less than this are normal, for example during an election.
 constexpr int64_t refusal_grace_s = 3;
 
 /// Returns whether a trigger has nodes, and all are down or stopped.
-bool are_all_away(const table_view& view, const proto::Trigger& x) {
+bool are_all_nodes_down(const table_view& view, const proto::Trigger& x) {
   auto rows = get_list_rows(view);
   for (auto& row : rows)
     if (row.state == node_state::left)
@@ -43,7 +43,7 @@ std::string firing_desk::find_obstacle(const table_view& view,
   if (auto okay = expect_zones(x.schedule(), "node " + node); is_here && !okay)
     return okay.error().message;
   if (x.schedule().needs() == proto::NODES_UNSPECIFIED)
-    return !is_here && service_of(x).empty() && are_all_away(view, x)
+    return !is_here && service_of(x).empty() && are_all_nodes_down(view, x)
              ? "none of its nodes is healthy"
              : "";
   auto workers = here.node.empty()
@@ -57,7 +57,7 @@ std::string firing_desk::find_obstacle(const table_view& view,
 void firing_desk::give_up(const due_run& x, proto::TaskState state,
                           const std::string& why) {
   auto row = to_firing(x, here.node.empty() ? no_node : here.node, state);
-  row.set_note(clean_utf8(why, longest_reason));
+  row.set_note(clean_utf8(why, max_skip_reason_bytes));
   // Without a run there is no end for other triggers to wait for.
   row.set_told(here.node.empty());
   records.add(row);
@@ -77,9 +77,10 @@ void firing_desk::missed(const std::string& trigger, int64_t due) {
 
 void firing_desk::settled(const due_run& x, const run_fate& fate, int64_t now) {
   if (fate.what == run_fate::refused)
-    return troubles.waits(x.trigger, clean_utf8(fate.why, longest_reason), now,
+    return troubles.waits(x.trigger,
+                          clean_utf8(fate.why, max_skip_reason_bytes), now,
                           refusal_grace_s);
-  if (fate.what == run_fate::hopeless)
+  if (fate.what == run_fate::failed_for_good)
     give_up(x, proto::FAILED, fate.why);
 }
 

@@ -31,7 +31,7 @@ due_list::entry entry_for(std::optional<int64_t> due, int64_t delay) {
 /// the former leader died in it; idempotency keys prevent duplicate runs.
 int64_t known_time(int64_t ms, int64_t now) {
   auto time = ms / 1'000;
-  return time <= now ? time : now - fresh_s;
+  return time <= now ? time : now - late_after_s;
 }
 
 } // namespace
@@ -54,11 +54,12 @@ std::vector<int64_t> times_to_start(const schedule& x,
                                     int64_t now) {
   auto within = to_milliseconds(rules.within()).count() / 1'000;
   auto earliest = within > 0 ? std::max(first, now - within) : first;
-  auto fresh = x.last(std::max(earliest, now - fresh_s) - 1, now, max_late);
-  auto max_runs = rules.missed() == proto::MISSED_ALL    ? max_late
+  auto fresh
+    = x.last(std::max(earliest, now - late_after_s) - 1, now, max_late_runs);
+  auto max_runs = rules.missed() == proto::MISSED_ALL    ? max_late_runs
                   : rules.missed() == proto::MISSED_ONCE ? size_t{fresh.empty()}
                                                          : size_t{0};
-  auto out = x.last(earliest - 1, now - fresh_s - 1, max_runs);
+  auto out = x.last(earliest - 1, now - late_after_s - 1, max_runs);
   out.insert(out.end(), fresh.begin(), fresh.end());
   return out;
 }

@@ -133,7 +133,7 @@ bool is_revoked(const proto::TrustRow& trust, const proto::Identity& x) {
   return until > 0 && x.since_ms() <= until;
 }
 
-std::string revocation_of(const proto::Identity& x) {
+std::string revocation_message(const proto::Identity& x) {
   return "the credential of " + describe(x) + " is revoked";
 }
 

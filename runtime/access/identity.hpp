@@ -51,7 +51,7 @@ int64_t revoked_until(const proto::TrustRow& trust, std::string_view name);
 bool is_revoked(const proto::TrustRow& trust, const proto::Identity& x);
 
 /// Returns the error message for a holder whose credential is revoked.
-std::string revocation_of(const proto::Identity& x);
+std::string revocation_message(const proto::Identity& x);
 
 /// Adds a revocation, or extends an existing one. Never shortens one.
 /// @returns Whether *to* has changed.

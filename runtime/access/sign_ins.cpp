@@ -28,7 +28,7 @@ proto::TokenRow make_sign_in(const proto::SignInRequest& x, int64_t now_ms,
   return out;
 }
 
-void follow_credentials(std::vector<proto::TokenRow>& tokens,
+void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
                         const std::vector<proto::CredentialRow>& credentials,
                         const proto::TrustRow& trust) {
   // Match the time too: the row with this name may come from another
@@ -53,8 +53,9 @@ void follow_credentials(std::vector<proto::TokenRow>& tokens,
         x.set_expires_ms(source->expires_ms());
 }
 
-std::string mention_tokens(const std::vector<proto::TokenRow>& tokens,
-                           const std::string& name) {
+std::string
+describe_surviving_tokens(const std::vector<proto::TokenRow>& tokens,
+                          const std::string& name) {
   std::string names;
   for (auto& x : tokens)
     if (x.holder().empty() && (x.name() == name || x.by() == name))

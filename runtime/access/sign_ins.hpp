@@ -24,13 +24,14 @@ proto::TokenRow make_sign_in(const proto::SignInRequest& x, int64_t now_ms,
 /// Removes the sign-ins whose credentials are revoked. Sign-ins that are not
 /// for browsers get the expiry time of their credential.
 /// @param credentials Must have `is_revoked` filled in.
-void follow_credentials(std::vector<proto::TokenRow>& tokens,
+void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
                         const std::vector<proto::CredentialRow>& credentials,
                         const proto::TrustRow& trust);
 
 /// Names the tokens that outlast the revocation of *name*, although they have
 /// that name or were created by it. Empty if there are none.
-std::string mention_tokens(const std::vector<proto::TokenRow>& tokens,
-                           const std::string& name);
+std::string
+describe_surviving_tokens(const std::vector<proto::TokenRow>& tokens,
+                          const std::string& name);
 
 } // namespace coppice

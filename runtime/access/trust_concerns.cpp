@@ -16,7 +16,7 @@ namespace {
 constexpr int64_t one_day_ms = 86'400'000;
 
 /// Maximum number of names in a sentence, and of sentences about credentials.
-constexpr size_t most_named = 5;
+constexpr size_t max_names_listed = 5;
 
 proto::Concern trust_concern(proto::Concern::Weight weight, std::string text,
                              std::string hint) {
@@ -40,7 +40,7 @@ std::string expiry_in(int64_t ms) {
 /// Holders renew after a third of the lifetime, so a credential this close to
 /// expiry has long failed to renew. Expired credentials of clients count as
 /// abandoned.
-bool is_running_out(const proto::CredentialRow& x, int64_t now_ms) {
+bool expires_soon(const proto::CredentialRow& x, int64_t now_ms) {
   auto left = x.expires_ms() - now_ms;
   auto life = x.expires_ms() - x.issued_ms();
   return !x.is_revoked() && x.holder().kind() != proto::Identity::FLEET
@@ -50,8 +50,9 @@ bool is_running_out(const proto::CredentialRow& x, int64_t now_ms) {
 
 } // namespace
 
-std::vector<std::string> behind_authority(const credential_rows& xs,
-                                          uint32_t generation, int64_t now_ms) {
+std::vector<std::string> holders_on_former_ca(const credential_rows& xs,
+                                              uint32_t generation,
+                                              int64_t now_ms) {
   std::vector<std::string> out;
   for (auto& x : xs)
     if (!x.is_revoked() && x.expires_ms() > now_ms
@@ -63,19 +64,19 @@ std::vector<std::string> behind_authority(const credential_rows& xs,
 
 std::string some_names(const std::vector<std::string>& xs) {
   std::string out;
-  for (size_t i = 0; i < std::min(xs.size(), most_named); ++i)
+  for (size_t i = 0; i < std::min(xs.size(), max_names_listed); ++i)
     out += (i == 0 ? "" : ", ") + xs[i];
-  if (xs.size() > most_named)
-    out += " and " + std::to_string(xs.size() - most_named) + " more";
+  if (xs.size() > max_names_listed)
+    out += " and " + std::to_string(xs.size() - max_names_listed) + " more";
   return out;
 }
 
 std::vector<proto::Concern> credential_concerns(const credential_rows& xs,
-                                                const authority_facts& ca,
+                                                const authority_info& ca,
                                                 int64_t now_ms) {
   std::vector<proto::Concern> out;
   for (auto& x : xs)
-    if (out.size() < most_named && is_running_out(x, now_ms))
+    if (out.size() < max_names_listed && expires_soon(x, now_ms))
       out.push_back(trust_concern(
         proto::Concern::WARNING,
         "The credential of " + describe(x.holder()) + ' '
@@ -90,7 +91,7 @@ std::vector<proto::Concern> credential_concerns(const credential_rows& xs,
                                 "coppice tls replace"));
   if (!ca.trusts_former)
     return out;
-  auto behind = behind_authority(xs, ca.generation, now_ms);
+  auto behind = holders_on_former_ca(xs, ca.generation, now_ms);
   out.push_back(trust_concern(
     proto::Concern::NOTICE,
     "The CA is being replaced; "

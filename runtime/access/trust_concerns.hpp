@@ -14,7 +14,7 @@
 namespace coppice {
 
 /// What a manager knows of the CA.
-struct authority_facts {
+struct authority_info {
   /// Number of the current CA; 0 if the manager has no credential.
   uint32_t generation = 0;
   int64_t expires_ms = 0;
@@ -25,8 +25,9 @@ struct authority_facts {
 using credential_rows = std::vector<proto::CredentialRow>;
 
 /// Returns the holders of valid credentials that a former CA has signed.
-std::vector<std::string> behind_authority(const credential_rows& xs,
-                                          uint32_t generation, int64_t now_ms);
+std::vector<std::string> holders_on_former_ca(const credential_rows& xs,
+                                              uint32_t generation,
+                                              int64_t now_ms);
 
 /// Returns "a, b, c and 7 more".
 std::string some_names(const std::vector<std::string>& xs);
@@ -34,7 +35,7 @@ std::string some_names(const std::vector<std::string>& xs);
 /// Returns warnings about credentials or a CA that expire soon, and about a CA
 /// replacement in progress.
 std::vector<proto::Concern> credential_concerns(const credential_rows& xs,
-                                                const authority_facts& ca,
+                                                const authority_info& ca,
                                                 int64_t now_ms);
 
 /// Returns whether any node has TLS.

@@ -20,7 +20,7 @@ followed_trigger once_a_day(const std::string& flow) {
   out.trigger.set_name(flow);
   out.trigger.set_flow(flow);
   out.trigger.mutable_schedule()->add_cron("@daily");
-  out.is_made_up = true;
+  out.is_synthetic = true;
   return out;
 }
 

@@ -16,7 +16,7 @@ struct followed_trigger {
   proto::Trigger trigger;
   /// The flow has no suitable trigger, so *trigger* is a stand-in that is due
   /// once a day.
-  bool is_made_up = false;
+  bool is_synthetic = false;
   /// Runs whose keys contain the flow's name count, too. They were started
   /// before the flow had this trigger.
   bool inherits_runs = false;

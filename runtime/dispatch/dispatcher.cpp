@@ -16,7 +16,7 @@ namespace {
 /// In one turn, a product with short tasks gets at most `max_picks_per_turn`
 /// slots, and at most 1 / `turns_per_cluster` of all slots. The rows of its
 /// tasks are adjacent, so leasing several costs little more than leasing one.
-constexpr uint32_t longest_turn = 64;
+constexpr uint32_t max_picks_per_turn = 64;
 constexpr uint32_t turns_per_cluster = 16;
 
 } // namespace
@@ -69,7 +69,7 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
   for (auto& label : labels)
     if (label.starts_with(node_label_prefix)
         || label.starts_with(other_node_prefix))
-      single_out(label.substr(label.find('=') + 1));
+      label_with_node_name(label.substr(label.find('=') + 1));
 }
 
 void dispatcher::set_limits(limits_by_product xs) {
@@ -114,7 +114,7 @@ bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
     };
     if (std::none_of(turns_.upper_bound(x.at), turns_.end(), is_own))
       return false; // No task of this shard could take the capacity.
-    leave_room(x, product, *worker);
+    hold_back_or_skip(x, product, *worker);
     return true;
   }
   auto& place = x.ready.at(product);
@@ -134,7 +134,7 @@ bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
 }
 
 bool dispatcher::is_quick(uint32_t product) const {
-  auto& at = shares_.of(product).quick_at;
+  auto& at = shares_.of(product).short_task_ended_at;
   return at && now_ - *at < std::chrono::seconds{1};
 }
 
@@ -154,14 +154,14 @@ bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
     // that have stopped reporting.
     if (exceeded_cap(shares_.limits_of(product),
                      queue.leased_by(product) + own.picked, x.size)) {
-      leave_room(x, product, worker);
+      hold_back_or_skip(x, product, worker);
       return true;
     }
-    renew_left_room(worker);
+    renew_hold_back(worker);
   }
-  if (x.saved.on != &worker && save_before(queue, worker, product))
+  if (x.saved.on != &worker && reserve_for_overtaken(queue, worker, product))
     return true;
-  if (!yields_cap(product, x.size, at))
+  if (!yields_to_larger_task(product, x.size, at))
     return false;
   skip(x, product);
   return true;
@@ -188,10 +188,12 @@ void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,
 
 void dispatcher::pick_more(queue_reader& queue, class_state& x,
                            uint32_t product, size_t limit) {
-  if (!shares_.of(product).quick_at || !x.size.is_plain() || !x.pools.empty()
-      || shares_.is_capped(product) || has_several_classes(product))
+  if (!shares_.of(product).short_task_ended_at || !x.size.is_plain()
+      || !x.pools.empty() || shares_.is_capped(product)
+      || has_several_classes(product))
     return;
-  auto max_picks = std::min(longest_turn, capacity_.slots / turns_per_cluster);
+  auto max_picks
+    = std::min(max_picks_per_turn, capacity_.slots / turns_per_cluster);
   for (uint32_t n = 1; n < max_picks && to_lease_.size() < limit; ++n) {
     auto* worker = best_worker(x, false);
     if (!worker || worker->room.idle.slots == 0)
@@ -216,7 +218,7 @@ void dispatcher::end_round() {
   for (auto& x : std::exchange(round_.skipped, {}))
     add_product(*x.in, x.product, x.after);
   round_.blocked.clear();
-  passer_ = 0;
+  overtaking_product_ = 0;
 }
 
 std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
@@ -224,7 +226,7 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
   ++rounds_;
   forget_old_demands();
   advance_products();
-  review_savings(queue);
+  reconcile_reservations(queue);
   // During a round, a class only moves backward in `turns_`, so the blocked
   // classes stay in front.
   while (to_lease_.size() < limit) {
@@ -238,12 +240,12 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
     take_turn(x);
     if (x.at != was)
       continue;
-    auto savings = savers_.size();
-    if (!serve(queue, x, limit) && !overrule_saving(queue, x)) {
-      try_saving(queue, x, passer_);
+    auto savings = reserving_classes_.size();
+    if (!serve(queue, x, limit) && !override_reservation(queue, x)) {
+      try_to_reserve(queue, x, overtaking_product_);
       round_.blocked.push_back(&x);
     }
-    if (savers_.size() < savings)
+    if (reserving_classes_.size() < savings)
       round_.blocked.clear(); // An ended reservation has freed capacity.
   }
   end_round();
@@ -263,7 +265,7 @@ bool dispatcher::settled(const task_id& id, bool granted) {
   COPPICE_ASSERT(worker.reserved.covers(task_class.size));
   if (x.saving != 0) {
     std::erase(worker.served, saving{x.saving, task_class.size});
-    to_tell_.insert(x.worker);
+    workers_to_notify_.insert(x.worker);
   }
   release(x.worker, task_class.size, granted);
   if (granted)

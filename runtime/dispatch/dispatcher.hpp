@@ -58,7 +58,7 @@ public:
   };
 
   /// For each worker, the complete list of this shard's reservations on it.
-  using saving_orders = std::map<worker_key, std::vector<saving>>;
+  using reservation_updates = std::map<worker_key, std::vector<saving>>;
 
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -165,7 +165,7 @@ public:
   /// Returns the reservations of the workers on which they have changed since
   /// the last call. Send them only after the assignments of all settled picks,
   /// or another shard may take the capacity.
-  saving_orders take_orders();
+  reservation_updates take_orders();
 
   /// Returns the attempts to preempt for the waiting tasks of any shard.
   std::vector<attempt_key> make_room(queue_reader& queue,
@@ -220,8 +220,8 @@ public:
 
   /// Returns whether a task must wait so that a larger task ahead of it, of the
   /// same product, can start within the product's cap.
-  bool yields_cap(uint32_t product, const resources& size,
-                  const queue_position& at) const;
+  bool yields_to_larger_task(uint32_t product, const resources& size,
+                             const queue_position& at) const;
 
   /// Returns a full pool that keeps tasks of *product* in *task_class* from
   /// running, if there is one.
@@ -252,7 +252,7 @@ private:
 
   /// Adds a label with the node's name to its workers, so that rules can match
   /// it.
-  void single_out(const std::string& node);
+  void label_with_node_name(const std::string& node);
 
   void set_offered(worker_state& x, const slot_offer& slots);
 
@@ -275,7 +275,7 @@ private:
   void release(const worker_key& worker, const resources& size, bool granted);
 
   /// Explains why a class waits although workers match it.
-  void explain_room(const class_state& x, why_waiting& out) const;
+  void explain_capacity(const class_state& x, why_waiting& out) const;
 
   // -- files (dispatcher_files.cpp) -------------------------------------------
 
@@ -291,29 +291,30 @@ private:
   // -- reservations (dispatcher_savings.cpp) ----------------------------------
 
   /// Returns whether one more class may get a reservation.
-  bool has_spare_saving() const;
+  bool can_add_reservation() const;
 
   /// Returns whether fairness entitles a task of *x* and *product* to a
   /// reservation.
   /// @param overtaker The product of a task that overtakes it; 0 if none does.
-  bool is_owed(const class_state& x, uint32_t product, uint32_t passer) const;
+  bool deserves_reservation(const class_state& x, uint32_t product,
+                            uint32_t overtaker) const;
 
   /// Gives a reservation to a class that fits on no worker, if
   /// `deserves_reservation` holds. Returns whether it did.
-  bool try_saving(queue_reader& queue, class_state& x, uint32_t passer);
+  bool try_to_reserve(queue_reader& queue, class_state& x, uint32_t overtaker);
 
   /// Gives a reservation to the first blocked class that a start on *worker*
   /// would overtake. Returns whether it did.
-  bool save_before(queue_reader& queue, const worker_state& worker,
-                   uint32_t passer);
+  bool reserve_for_overtaken(queue_reader& queue, const worker_state& worker,
+                             uint32_t overtaker);
 
   /// Ends a reservation that blocks a task of *x*, if that task has a higher
   /// priority in the same product. Returns whether it did.
-  bool overrule_saving(queue_reader& queue, class_state& x);
+  bool override_reservation(queue_reader& queue, class_state& x);
 
   /// Drops the reservations that no task waits for, and moves stuck ones to
   /// another worker.
-  void review_savings(queue_reader& queue);
+  void reconcile_reservations(queue_reader& queue);
 
   /// Returns whether the reservation of *x* has waited too long, or its worker
   /// has become unsuitable.
@@ -330,22 +331,24 @@ private:
 
   /// Returns whether *worker* matches *x* and is large enough for a
   /// reservation.
-  static bool may_save(const class_state& x, const worker_state& worker);
+  static bool may_reserve_on(const class_state& x, const worker_state& worker);
 
   /// Returns the worker on which a task of *x* is closest to fitting, among the
   /// first *n* suitable workers after *after*; null if there is none.
-  worker_state* worker_to_save(class_state& x, const worker_key& after, int n);
+  worker_state* worker_to_reserve_on(class_state& x, const worker_key& after,
+                                     int n);
 
-  void begin_saving(class_state& x, worker_state& on);
+  void begin_reservation(class_state& x, worker_state& on);
 
   /// Ends the reservation of *x*, if it has one.
   /// @param picked The worker for which a task of *x* was picked, if any.
   /// @returns The number of the reservation if it was on that worker, else 0.
-  uint64_t end_saving(class_state& x, const worker_state* picked = nullptr);
+  uint64_t end_reservation(class_state& x,
+                           const worker_state* picked = nullptr);
 
   // -- other shards (dispatcher_rivals.cpp) -----------------------------------
 
-  void forget_demand(dispatching::rival_shard& x);
+  void forget_demand(dispatching::other_shard& x);
 
   void forget_old_demands();
 
@@ -354,18 +357,19 @@ private:
 
   /// Calls `hold_back` for a task that is expected to take the capacity soon.
   /// Otherwise skips the product for this round.
-  void leave_room(class_state& x, uint32_t product, worker_state& worker);
+  void hold_back_or_skip(class_state& x, uint32_t product,
+                         worker_state& worker);
 
   /// Restarts the timeout for held-back capacity on *x*, because a task has
   /// come to use the worker.
-  void renew_left_room(worker_state& x) const;
+  void renew_hold_back(worker_state& x) const;
 
   // -- preemption (dispatcher_moves.cpp) --------------------------------------
 
   /// Returns whether attempts on *worker* are being preempted for a class other
   /// than *x*.
-  bool is_cleared_against(const class_state& x,
-                          const worker_state& worker) const;
+  bool is_preempted_for_other(const class_state& x,
+                              const worker_state& worker) const;
 
   /// Keeps other tasks of this shard from taking the capacity that preemption
   /// frees for *wanted*.
@@ -463,7 +467,7 @@ private:
   uint64_t rounds_ = 1;
 
   /// The demands of the other shards, by group name.
-  std::map<std::string, dispatching::rival_shard> rivals_;
+  std::map<std::string, dispatching::other_shard> other_shards_;
 
   uint32_t next_foreign_class_ = dispatching::first_foreign_class;
 
@@ -477,7 +481,7 @@ private:
   std::vector<proto::Demand::Clearing> clearings_;
 
   /// A product that another shard has served since the last round; or 0.
-  uint32_t passer_ = 0;
+  uint32_t overtaking_product_ = 0;
 
   std::map<profile_key, profile> profiles_;
 
@@ -511,19 +515,19 @@ private:
   size_t orders_ = 1;
 
   /// Incremented whenever the profile or total resources of a worker change.
-  uint64_t shapes_ = 0;
+  uint64_t capacity_version_ = 0;
 
   /// Classes that have a reservation, by the reservation's number.
-  std::map<uint64_t, class_state*> savers_;
+  std::map<uint64_t, class_state*> reserving_classes_;
 
   /// Last number given to a reservation or a bid.
   uint64_t last_number_ = 0;
 
   /// Worker of the newest reservation; the next search begins after it.
-  worker_key last_saved_;
+  worker_key last_reserved_worker_;
 
   /// Workers whose reservations have changed since the last `take_orders`.
-  std::set<worker_key> to_tell_;
+  std::set<worker_key> workers_to_notify_;
 
   /// Number of attempts that all workers have started. The age of a reservation
   /// is measured in these starts.

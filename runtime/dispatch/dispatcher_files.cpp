@@ -54,7 +54,7 @@ dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
     return &w == first
            || (x.matching.contains(w.what) && w.room.fits(x.size)
                && w.room.idle.covers(x.size) && !wastes_gpus
-               && !is_cleared_against(x, w)
+               && !is_preempted_for_other(x, w)
                && (bytes >= unsaved_work_bytes
                    || std::ranges::count(avoided, w.key.node) == 0));
   };

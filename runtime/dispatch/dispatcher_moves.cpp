@@ -14,7 +14,7 @@ namespace {
 
 /// How long capacity freed by preemption stays protected, unless the next plan
 /// renews the protection.
-constexpr auto plan_life = std::chrono::seconds{3};
+constexpr auto preemption_plan_lifetime = std::chrono::seconds{3};
 
 } // namespace
 
@@ -22,9 +22,9 @@ std::vector<attempt_key>
 dispatcher::make_room(queue_reader& queue,
                       const std::vector<movable>& attempts) {
   auto all = demand(queue);
-  for (auto& [group, shard] : rivals_)
+  for (auto& [group, shard] : other_shards_)
     all.MergeFrom(shard.demand);
-  std::vector<room_need> needs;
+  std::vector<unmet_demand> needs;
   for (auto& item : all.items()) {
     auto& x = classes_.at(item.task_class());
     auto starts
@@ -34,11 +34,11 @@ dispatcher::make_room(queue_reader& queue,
                        item.priority(), item.count(),
                        std::ranges::count(x.labels, preempts_label) > 0});
   }
-  auto free_room = [this](uint32_t number,
-                          const worker_key& key) -> std::optional<resources> {
+  auto free_capacity =
+    [this](uint32_t number, const worker_key& key) -> std::optional<resources> {
     auto& x = classes_.at(number);
     auto i = workers_.find(key);
-    if (i == workers_.end() || !may_save(x, i->second))
+    if (i == workers_.end() || !may_reserve_on(x, i->second))
       return std::nullopt;
     auto& w = i->second;
     if (x.is_foreign() && now_ < w.left.lapsed_until)
@@ -49,7 +49,8 @@ dispatcher::make_room(queue_reader& queue,
     return w.room_for(x.saved.number).idle;
   };
   std::vector<attempt_key> out;
-  for (auto& x : plan_moves(std::move(needs), attempts, shares_, free_room)) {
+  for (auto& x :
+       choose_preemptions(std::move(needs), attempts, shares_, free_capacity)) {
     auto leaves = [&](auto& y) { return y.is_leaving && y.worker == x.worker; };
     if (x.moves.empty() && std::ranges::none_of(attempts, leaves))
       continue;
@@ -69,14 +70,14 @@ dispatcher::make_room(queue_reader& queue,
 }
 
 void dispatcher::protect(const class_state& wanted, worker_state& worker) {
-  if (is_cleared_against(wanted, worker))
+  if (is_preempted_for_other(wanted, worker))
     return;
-  for (auto [number, other] : std::map{savers_})
+  for (auto [number, other] : std::map{reserving_classes_})
     if (other != &wanted && other->saved.on == &worker)
-      end_saving(*other);
+      end_reservation(*other);
   // A large task may need several attempts to stop, which end one by one.
-  worker.cleared_for = wanted.size.is_plain() ? nullptr : &wanted;
-  worker.rests_until = now_ + plan_life;
+  worker.preempted_for = wanted.size.is_plain() ? nullptr : &wanted;
+  worker.rests_until = now_ + preemption_plan_lifetime;
 }
 
 void dispatcher::protect(const proto::Demand::Clearing& x) {
@@ -86,14 +87,14 @@ void dispatcher::protect(const proto::Demand::Clearing& x) {
        worker != workers_.end() && i != ready_.end() && i->first == x.product();
        ++i)
     if (auto& y = classes_.at(i->second);
-        y.size == from_room(x.size()) && may_save(y, worker->second))
+        y.size == from_room(x.size()) && may_reserve_on(y, worker->second))
       return protect(y, worker->second);
 }
 
-bool dispatcher::is_cleared_against(const class_state& x,
-                                    const worker_state& worker) const {
-  return now_ < worker.rests_until && worker.cleared_for
-         && worker.cleared_for != &x && !worker.cleared_for->ready.empty();
+bool dispatcher::is_preempted_for_other(const class_state& x,
+                                        const worker_state& worker) const {
+  return now_ < worker.rests_until && worker.preempted_for
+         && worker.preempted_for != &x && !worker.preempted_for->ready.empty();
 }
 
 } // namespace coppice

@@ -15,15 +15,15 @@ namespace {
 
 /// How long the demand of another shard stays valid, and how long capacity is
 /// held back for tasks that do not take it. Long enough for a leader election.
-constexpr auto rival_patience = std::chrono::seconds{5};
+constexpr auto demand_timeout = std::chrono::seconds{5};
 
 /// After held-back capacity went unused, how long the worker holds nothing
 /// back.
-constexpr auto rival_lapse = std::chrono::minutes{1};
+constexpr auto hold_back_suspension = std::chrono::minutes{1};
 
-constexpr auto most_demanded_queues = 100;
+constexpr auto max_demanded_queues = 100;
 
-constexpr uint32_t most_demanded_tasks = 16;
+constexpr uint32_t max_demanded_tasks = 16;
 
 } // namespace
 
@@ -34,7 +34,7 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
   for (auto [product, number] : ready_)
     if (auto& x = classes_.at(number); !x.is_foreign() && !x.is_private_queue
                                        && !x.matching.empty()
-                                       && x.too_large_at != shapes_)
+                                       && x.too_large_at != capacity_version_)
       line.push_back(
         {shares_.rank_of(product), x.ready.at(product).after, number});
   std::sort(line.begin(), line.end());
@@ -45,7 +45,7 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     auto& x = classes_.at(number);
     ready_product place{after, rank};
     auto next = next_waiting(queue, number, rank.product, place);
-    if (!next || yields_cap(rank.product, x.size, *next)
+    if (!next || yields_to_larger_task(rank.product, x.size, *next)
         || full_pool(queue, rank.product, number)
         || waits_for_store(queue, x, rank.product))
       continue;
@@ -57,21 +57,21 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     *item.mutable_size() = to_room(x.size);
     item.set_priority(next->priority);
     item.set_is_quick(is_quick(rank.product));
-    auto max_count = x.pools.empty() ? most_demanded_tasks : 1;
+    auto max_count = x.pools.empty() ? max_demanded_tasks : 1;
     while (next && next->priority == item.priority()
            && item.count() < max_count) {
       item.set_count(item.count() + 1);
       place.after = next;
       next = next_waiting(queue, number, rank.product, place);
     }
-    if (out.items_size() == most_demanded_queues)
+    if (out.items_size() == max_demanded_queues)
       break;
   }
   return out;
 }
 
 void dispatcher::hear(const proto::Demand& x) {
-  auto& shard = rivals_[x.group()];
+  auto& shard = other_shards_[x.group()];
   forget_demand(shard);
   shard.demand = x;
   shard.heard_at = now_;
@@ -95,7 +95,7 @@ void dispatcher::hear(const proto::Demand& x) {
     protect(clearing);
 }
 
-void dispatcher::forget_demand(dispatching::rival_shard& x) {
+void dispatcher::forget_demand(dispatching::other_shard& x) {
   for (auto& item : x.demand.items())
     if (ready_.contains({item.product(), item.task_class()}))
       drop_product(classes_.at(item.task_class()), item.product());
@@ -103,8 +103,8 @@ void dispatcher::forget_demand(dispatching::rival_shard& x) {
 }
 
 void dispatcher::forget_old_demands() {
-  for (auto& [group, x] : rivals_)
-    if (now_ - x.heard_at >= rival_patience)
+  for (auto& [group, x] : other_shards_)
+    if (now_ - x.heard_at >= demand_timeout)
       forget_demand(x);
 }
 
@@ -113,12 +113,12 @@ void dispatcher::forget_old_demands() {
 void dispatcher::hear_holdings(const worker_key& worker, holdings held) {
   auto grown = shares_.report(worker, std::move(held));
   if (auto i = workers_.find(worker); grown != 0 && i != workers_.end()) {
-    passer_ = grown;
-    renew_left_room(i->second);
+    overtaking_product_ = grown;
+    renew_hold_back(i->second);
   }
 }
 
-void dispatcher::renew_left_room(worker_state& x) const {
+void dispatcher::renew_hold_back(worker_state& x) const {
   x.left.since = x.left.lapsed_until = now_;
 }
 
@@ -131,8 +131,8 @@ void dispatcher::hold_back(worker_state& worker, uint32_t product,
   round_.left.push_back({&worker, product, size});
 }
 
-void dispatcher::leave_room(class_state& x, uint32_t product,
-                            worker_state& worker) {
+void dispatcher::hold_back_or_skip(class_state& x, uint32_t product,
+                                   worker_state& worker) {
   auto& left = worker.left;
   // A prefetching worker can take short tasks from several shards at once.
   if (now_ < left.lapsed_until
@@ -140,8 +140,8 @@ void dispatcher::leave_room(class_state& x, uint32_t product,
     return skip(x, product);
   if (std::exchange(left.round, rounds_) + 1 < rounds_)
     left.since = now_;
-  if (now_ - left.since >= rival_patience)
-    left.since = left.lapsed_until = now_ + rival_lapse;
+  if (now_ - left.since >= demand_timeout)
+    left.since = left.lapsed_until = now_ + hold_back_suspension;
   else
     hold_back(worker, product, x.size);
 }

@@ -15,26 +15,26 @@ namespace coppice {
 namespace {
 
 /// One more class may have a reservation for every this many workers.
-constexpr size_t workers_per_saving = 32;
+constexpr size_t workers_per_reservation = 32;
 
 /// Number of workers that are considered for a new reservation.
-constexpr int saving_choices = 32;
+constexpr int reservation_candidates = 32;
 
 /// A reservation is stuck once the cluster has started this many tasks per slot
 /// since the reservation began.
-constexpr uint64_t saving_patience = 4;
+constexpr uint64_t stuck_start_factor = 4;
 
 /// A reservation is also stuck if no task has started for this long: a task on
 /// its worker may never end, or may wait for a task that the reservation
 /// blocks. Both limits double each time, so that the reservation eventually
 /// outlasts any task that does end.
-constexpr auto saving_standstill = std::chrono::minutes{1};
+constexpr auto stuck_idle_time = std::chrono::minutes{1};
 
 /// How long a stuck reservation is suspended if it cannot move to another
 /// worker.
-constexpr auto saving_rest = std::chrono::seconds{3};
+constexpr auto stuck_reservation_pause = std::chrono::seconds{3};
 
-constexpr uint32_t most_doublings = 20;
+constexpr uint32_t max_stuck_doublings = 20;
 
 /// Returns how much of *size* is missing in *idle*, in thousandths of each
 /// resource.
@@ -53,7 +53,7 @@ slot_offer dispatching::worker_state::room_for(uint64_t number) const {
   for (auto& x : news.line) {
     if (number != 0 && x.number == number)
       break;
-    out.idle = room_beside(out.idle, x.size);
+    out.idle = free_beside_reservation(out.idle, x.size);
     out.free = std::min(out.free, out.idle.slots);
   }
   if (number == 0 && left.size.slots > 0) {
@@ -97,13 +97,13 @@ bool dispatcher::bid(class_state& x, worker_state& worker, const task_id& id) {
   auto& number = flights_.at(id).saving;
   auto is_in_line = x.saved.on == &worker && x.saved.number <= worker.heard;
   if (x.size.is_plain() || !worker.news.is_shared || is_in_line) {
-    number = end_saving(x, &worker);
+    number = end_reservation(x, &worker);
     return false;
   }
   number = ++last_number_;
   worker.served.push_back({number, x.size});
   worker.bids.emplace(number, id);
-  to_tell_.insert(worker.key);
+  workers_to_notify_.insert(worker.key);
   return true;
 }
 
@@ -123,16 +123,16 @@ void dispatcher::decide_bids(worker_state& x, const std::vector<saving>& line) {
       auto task_class = flights_.at(open.mapped()).task_class;
       to_lease_.push_back({open.mapped(), task_class, x.key});
       // Only here: a class that loses all its bids still needs its reservation.
-      end_saving(classes_.at(task_class));
+      end_reservation(classes_.at(task_class));
     }
-    if (open || kept.number == 0 || savers_.contains(kept.number))
-      idle = room_beside(idle, kept.size);
+    if (open || kept.number == 0 || reserving_classes_.contains(kept.number))
+      idle = free_beside_reservation(idle, kept.size);
   }
 }
 
-dispatcher::saving_orders dispatcher::take_orders() {
-  saving_orders out;
-  for (auto& key : std::exchange(to_tell_, {})) {
+dispatcher::reservation_updates dispatcher::take_orders() {
+  reservation_updates out;
+  for (auto& key : std::exchange(workers_to_notify_, {})) {
     auto& all = out[key];
     auto i = workers_.find(key);
     if (i == workers_.end())
@@ -147,53 +147,57 @@ dispatcher::saving_orders dispatcher::take_orders() {
 
 // -- which classes get reservations -------------------------------------------
 
-bool dispatcher::has_spare_saving() const {
+bool dispatcher::can_add_reservation() const {
   // Reservations that got stuck do not count, as they may stay stuck forever.
-  auto young = std::ranges::count_if(savers_, [](auto& x) {
+  auto young = std::ranges::count_if(reserving_classes_, [](auto& x) {
     return x.second->stuck == 0 && !x.second->size.is_plain();
   });
-  return static_cast<size_t>(young) <= workers_.size() / workers_per_saving;
+  return static_cast<size_t>(young)
+         <= workers_.size() / workers_per_reservation;
 }
 
-bool dispatcher::is_owed(const class_state& x, uint32_t product,
-                         uint32_t passer) const {
+bool dispatcher::deserves_reservation(const class_state& x, uint32_t product,
+                                      uint32_t overtaker) const {
   auto& held = shares_.of(product).held;
   // Without this, large tasks would take all capacity from the small tasks of
   // products with an equal claim.
-  return held.slots == 0 || passer == product
+  return held.slots == 0 || overtaker == product
          || shares_.level_with(product, held + x.size)
-              <= shares_.rank_of(passer).level;
+              <= shares_.rank_of(overtaker).level;
 }
 
-bool dispatcher::try_saving(queue_reader& queue, class_state& x,
-                            uint32_t passer) {
+bool dispatcher::try_to_reserve(queue_reader& queue, class_state& x,
+                                uint32_t overtaker) {
   if (x.is_foreign() || x.saved.on || x.ready.empty()
-      || x.too_large_at == shapes_ || !(x.size.is_plain() || has_spare_saving())
-      || !is_owed(x, next_product(x), passer))
+      || x.too_large_at == capacity_version_
+      || !(x.size.is_plain() || can_add_reservation())
+      || !deserves_reservation(x, next_product(x), overtaker))
     return false;
-  auto* worker = worker_to_save(x, last_saved_, saving_choices);
+  auto* worker
+    = worker_to_reserve_on(x, last_reserved_worker_, reservation_candidates);
   auto first
-    = worker && (now_ >= worker->rests_until || worker->cleared_for == &x)
+    = worker && (now_ >= worker->rests_until || worker->preempted_for == &x)
         ? peek(queue, x)
         : std::nullopt;
-  if (!first || !is_owed(x, first->first, passer))
+  if (!first || !deserves_reservation(x, first->first, overtaker))
     return false;
-  begin_saving(x, *worker);
-  last_saved_ = worker->key;
+  begin_reservation(x, *worker);
+  last_reserved_worker_ = worker->key;
   return true;
 }
 
-bool dispatcher::save_before(queue_reader& queue, const worker_state& worker,
-                             uint32_t passer) {
+bool dispatcher::reserve_for_overtaken(queue_reader& queue,
+                                       const worker_state& worker,
+                                       uint32_t overtaker) {
   return std::ranges::any_of(round_.blocked, [&](auto* x) {
-    return may_save(*x, worker) && try_saving(queue, *x, passer);
+    return may_reserve_on(*x, worker) && try_to_reserve(queue, *x, overtaker);
   });
 }
 
-bool dispatcher::overrule_saving(queue_reader& queue, class_state& x) {
+bool dispatcher::override_reservation(queue_reader& queue, class_state& x) {
   if (x.is_foreign())
     return false;
-  for (auto [number, other] : savers_) {
+  for (auto [number, other] : reserving_classes_) {
     auto& on = *other->saved.on;
     if (other == &x || !x.matching.contains(on.what)
         || !on.room_for(number).fits(x.size))
@@ -204,7 +208,7 @@ bool dispatcher::overrule_saving(queue_reader& queue, class_state& x) {
       return own.has_value(); // `peek` ended the empty class's reservation.
     if (own->first == kept->first
         && own->second.priority > kept->second.priority) {
-      end_saving(*other);
+      end_reservation(*other);
       return true;
     }
   }
@@ -219,23 +223,23 @@ void dispatcher::set_time(std::chrono::milliseconds now) {
 
 bool dispatcher::is_stuck(const class_state& x) const {
   auto still = now_ - std::max(x.saved.since, last_start_.first);
-  return starts_ >= x.saved.until || still >= saving_standstill * (1 << x.stuck)
-         || !may_save(x, *x.saved.on);
+  return starts_ >= x.saved.until || still >= stuck_idle_time * (1 << x.stuck)
+         || !may_reserve_on(x, *x.saved.on);
 }
 
-void dispatcher::review_savings(queue_reader& queue) {
-  for (auto [number, x] : std::map{savers_}) {
+void dispatcher::reconcile_reservations(queue_reader& queue) {
+  for (auto [number, x] : std::map{reserving_classes_}) {
     if (!peek(queue, *x) || !is_stuck(*x))
       continue;
     auto* was = x->saved.on;
-    auto* next = worker_to_save(*x, was->key, 1);
-    end_saving(*x);
-    x->stuck = std::min(x->stuck + 1, most_doublings);
+    auto* next = worker_to_reserve_on(*x, was->key, 1);
+    end_reservation(*x);
+    x->stuck = std::min(x->stuck + 1, max_stuck_doublings);
     if (next && next != was) {
-      begin_saving(*x, *next);
+      begin_reservation(*x, *next);
     } else {
-      was->rests_until = now_ + saving_rest;
-      was->cleared_for = nullptr;
+      was->rests_until = now_ + stuck_reservation_pause;
+      was->preempted_for = nullptr;
     }
   }
 }
@@ -256,36 +260,37 @@ void dispatcher::wait_for_cap(queue_reader& queue, class_state& x,
              known.round != 0 && *at == known.at ? known.since : now_, rounds_};
 }
 
-bool dispatcher::yields_cap(uint32_t product, const resources& size,
-                            const queue_position& at) const {
+bool dispatcher::yields_to_larger_task(uint32_t product, const resources& size,
+                                       const queue_position& at) const {
   auto i = cap_waits_.find(product);
   if (i == cap_waits_.end())
     return false;
   auto& x = i->second;
   // Like a stuck reservation, the wait is suspended at doubling intervals.
   auto age = now_ - x.since;
-  auto rests
-    = std::has_single_bit(static_cast<uint64_t>(age / saving_standstill))
-      && age % saving_standstill < saving_rest;
+  auto rests = std::has_single_bit(static_cast<uint64_t>(age / stuck_idle_time))
+               && age % stuck_idle_time < stuck_reservation_pause;
   return x.round == rounds_ && x.at < at && size[x.lacks] > 0 && !rests;
 }
 
 // -- choice of the worker -----------------------------------------------------
 
-bool dispatcher::may_save(const class_state& x, const worker_state& worker) {
+bool dispatcher::may_reserve_on(const class_state& x,
+                                const worker_state& worker) {
   return x.matching.contains(worker.what)
          && worker.offered.total.covers(x.size);
 }
 
 dispatcher::worker_state*
-dispatcher::worker_to_save(class_state& x, const worker_key& after, int n) {
+dispatcher::worker_to_reserve_on(class_state& x, const worker_key& after,
+                                 int n) {
   auto rank = [&](const worker_state& w) {
     auto wastes_gpus = x.size.gpus == 0 && w.offered.total.gpus > 0;
     return std::tuple{wastes_gpus, shortfall(x.size, w.room.idle),
                       w.news.line.size()};
   };
   // A single-slot task needs a reservation only where larger tasks have one.
-  auto needs_saving = [&](const worker_state& w) {
+  auto needs_reservation = [&](const worker_state& w) {
     auto is_large = [](const saving& y) { return !y.size.is_plain(); };
     return !x.size.is_plain() || std::ranges::any_of(w.news.line, is_large);
   };
@@ -294,39 +299,41 @@ dispatcher::worker_to_save(class_state& x, const worker_key& after, int n) {
   for (auto left = workers_.size(); left > 0 && n > 0; --left, ++i) {
     if (i == workers_.end())
       i = workers_.begin();
-    if (!may_save(x, i->second))
+    if (!may_reserve_on(x, i->second))
       continue;
     --n;
-    if (needs_saving(i->second) && (!best || rank(i->second) < rank(*best)))
+    if (needs_reservation(i->second)
+        && (!best || rank(i->second) < rank(*best)))
       best = &i->second;
   }
   if (!best && !x.size.is_plain())
-    x.too_large_at = shapes_;
+    x.too_large_at = capacity_version_;
   return best;
 }
 
-void dispatcher::begin_saving(class_state& x, worker_state& on) {
+void dispatcher::begin_reservation(class_state& x, worker_state& on) {
   auto slots = workers_.size() * on.offered.total.slots;
   x.saved = {&on, ++last_number_,
-             starts_ + ((saving_patience * slots) << x.stuck), now_};
-  savers_.emplace(x.saved.number, &x);
+             starts_ + ((stuck_start_factor * slots) << x.stuck), now_};
+  reserving_classes_.emplace(x.saved.number, &x);
   unlist(on);
   on.news.line.push_back({x.saved.number, x.size});
   relist(on);
-  to_tell_.insert(on.key);
+  workers_to_notify_.insert(on.key);
 }
 
-uint64_t dispatcher::end_saving(class_state& x, const worker_state* picked) {
+uint64_t dispatcher::end_reservation(class_state& x,
+                                     const worker_state* picked) {
   if (!x.saved.on)
     return 0;
   auto& on = *x.saved.on;
   saving ended{std::exchange(x.saved, {}).number, x.size};
-  savers_.erase(ended.number);
+  reserving_classes_.erase(ended.number);
   unlist(on);
   std::erase(on.news.line, ended);
   relist(on);
   if (&on != picked) {
-    to_tell_.insert(on.key);
+    workers_to_notify_.insert(on.key);
     return 0;
   }
   on.served.push_back(ended);

@@ -57,7 +57,7 @@ struct profile;
 struct worker_state;
 
 /// The capacity that is reserved for the next task of a class.
-struct class_saving {
+struct class_reservation {
   /// The worker with the reservation; null if the class has none.
   worker_state* on = nullptr;
   uint64_t number = 0;
@@ -96,7 +96,7 @@ struct class_state {
   std::set<profile*> matching;
   /// Entry in `turns_` while the class is ready and not set aside.
   turn at{};
-  class_saving saved;
+  class_reservation saved;
   /// How often the class's reservation got stuck since a task of it last
   /// started.
   uint32_t stuck = 0;
@@ -135,7 +135,7 @@ using profile_key
 
 /// Capacity on a worker that is kept free for tasks that this shard cannot
 /// start.
-struct left_room {
+struct held_back_capacity {
   /// The amount held back in the current round of picks.
   resources size;
   /// The last round that held back capacity, and since when every round has
@@ -163,12 +163,12 @@ struct worker_state {
   std::vector<saving> served;
   /// The tasks of the entries in *served* that are unconfirmed bids, by number.
   std::map<uint64_t, task_id> bids;
-  left_room left;
+  held_back_capacity left;
   /// Until this time, only the class *preempted_for* can get a reservation
   /// here.
   std::chrono::milliseconds rests_until{0};
   /// The class for which attempts on this worker are being preempted, if any.
-  const class_state* cleared_for = nullptr;
+  const class_state* preempted_for = nullptr;
   /// Cached value of `room_for(0)`.
   slot_offer room;
 
@@ -178,7 +178,7 @@ struct worker_state {
 };
 
 /// The latest demand that the leader of another shard has sent.
-struct rival_shard {
+struct other_shard {
   /// The demand, with its class numbers translated to local ones.
   proto::Demand demand;
   std::chrono::milliseconds heard_at{0};
@@ -204,7 +204,7 @@ struct round_state {
     std::optional<queue_position> after;
   };
 
-  struct room_for_product {
+  struct held_back_pick {
     worker_state* on;
     uint32_t product;
     resources size;
@@ -213,7 +213,7 @@ struct round_state {
   /// Classes whose next task fits on no worker, in scheduling order.
   std::vector<class_state*> blocked;
   std::vector<skipped_product> skipped;
-  std::vector<room_for_product> left;
+  std::vector<held_back_pick> left;
 };
 
 /// A pick whose lease is not committed yet.

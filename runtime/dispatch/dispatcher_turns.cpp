@@ -94,7 +94,7 @@ void dispatcher::drop_product(class_state& x, uint32_t product) {
   if (!x.ready.empty())
     return;
   turns_.erase(x.at);
-  end_saving(x);
+  end_reservation(x);
   x.stuck = 0;
   for (auto* what : x.matching) {
     COPPICE_ASSERT(what->ready_classes > 0);

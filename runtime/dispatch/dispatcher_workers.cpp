@@ -64,7 +64,7 @@ void dispatcher::set_offered(worker_state& x, const slot_offer& slots) {
   x.offered = slots;
 }
 
-void dispatcher::single_out(const std::string& node) {
+void dispatcher::label_with_node_name(const std::string& node) {
   if (!named_.insert(node).second)
     return;
   auto i = workers_.lower_bound({node, 0});
@@ -121,10 +121,10 @@ void dispatcher::offer(const worker_key& worker,
   if (!x.what || x.what->kinds != key.first || x.what->labels != key.second) {
     leave_profile(x);
     x.what = join_profile(std::move(key.first), std::move(key.second));
-    ++shapes_;
+    ++capacity_version_;
   }
   if (x.offered.total != slots.total)
-    ++shapes_;
+    ++capacity_version_;
   unlist(x);
   set_offered(x, slots);
   relist(x);
@@ -139,9 +139,9 @@ void dispatcher::withdraw(const worker_key& worker) {
     settled(id, false);
   for (auto& kept : std::vector{x.news.line})
     if (kept.number != 0)
-      end_saving(*savers_.at(kept.number));
+      end_reservation(*reserving_classes_.at(kept.number));
   leave_profile(x);
-  ++shapes_;
+  ++capacity_version_;
   set_offered(x, {});
   x.news = {};
   relist(x);
@@ -157,7 +157,7 @@ dispatcher::best_worker(const class_state& x, bool only_unwanted,
                         const std::vector<std::string>& avoided) const {
   auto is_open = [&](const worker_state* w) {
     return std::ranges::count(avoided, w->key.node) == 0
-           && !is_cleared_against(x, *w)
+           && !is_preempted_for_other(x, *w)
            && !(x.is_foreign() && now_ < w->left.lapsed_until);
   };
   if (auto* w = x.saved.on; w && !only_unwanted && is_open(w)

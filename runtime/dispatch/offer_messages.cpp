@@ -5,7 +5,7 @@
 
 namespace coppice {
 
-void write_savings(const std::vector<saving>& xs, saving_list& out) {
+void write_savings(const std::vector<saving>& xs, reservation_list& out) {
   for (auto& x : xs) {
     auto& to = *out.Add();
     to.set_number(x.number);
@@ -15,7 +15,7 @@ void write_savings(const std::vector<saving>& xs, saving_list& out) {
   }
 }
 
-std::vector<saving> read_savings(const saving_list& xs) {
+std::vector<saving> read_reservations(const reservation_list& xs) {
   std::vector<saving> out;
   for (auto& x : xs)
     out.push_back({x.number(), {x.slots(), x.ram_mib(), x.gpus()}});
@@ -47,7 +47,7 @@ slot_offer read_offer(const proto::Pull& x) {
 }
 
 saving_news read_saving_news(const proto::Pull& x) {
-  return {read_savings(x.savings()), x.starts(), x.is_shared()};
+  return {read_reservations(x.savings()), x.starts(), x.is_shared()};
 }
 
 void write_holdings(const holdings& xs, proto::Pull& out) {

@@ -14,11 +14,11 @@
 
 namespace coppice {
 
-using saving_list = google::protobuf::RepeatedPtrField<proto::Saving>;
+using reservation_list = google::protobuf::RepeatedPtrField<proto::Saving>;
 
-void write_savings(const std::vector<saving>& xs, saving_list& out);
+void write_savings(const std::vector<saving>& xs, reservation_list& out);
 
-std::vector<saving> read_savings(const saving_list& xs);
+std::vector<saving> read_reservations(const reservation_list& xs);
 
 void write_offer(const slot_offer& slots, const saving_news& news,
                  proto::Pull& out);

@@ -12,7 +12,7 @@ void recent_files::add(std::string_view id, uint64_t bytes) {
   std::lock_guard guard{lock_};
   auto known = std::erase_if(trees_, [&](auto& x) { return x.first == key; });
   trees_.emplace_back(key, bytes);
-  if (trees_.size() > most_trees)
+  if (trees_.size() > max_listed_trees)
     trees_.pop_front();
   if (known == 0)
     ++version_;

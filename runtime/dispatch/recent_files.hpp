@@ -39,7 +39,7 @@ public:
   /// a command.
   static constexpr uint64_t min_listed_bytes = uint64_t{1} << 20;
 
-  static constexpr size_t most_trees = 64;
+  static constexpr size_t max_listed_trees = 64;
 
   /// @param id The id of a tree, or of the task that has these outputs.
   void add(std::string_view id, uint64_t bytes);

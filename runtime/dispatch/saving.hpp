@@ -23,7 +23,8 @@ struct saving {
 /// Returns the part of *idle* that other tasks may use despite a reservation of
 /// *size*. A reservation collects GPUs first, then memory, then slots: a task
 /// that waits a week for a GPU must not keep a slot empty for that week.
-inline resources room_beside(const resources& idle, const resources& size) {
+inline resources free_beside_reservation(const resources& idle,
+                                         const resources& size) {
   auto has_gpus = idle.gpus >= size.gpus;
   auto has_ram = has_gpus && idle.ram_mib >= size.ram_mib;
   return idle.less(

@@ -43,13 +43,13 @@ std::string describe_too_large(const why_waiting& x) {
   if (x.most == 0)
     return out + "none that takes such tasks has " + option;
   return out + "the most that one has is " + describe_amount(*x.lacking, x.most)
-         + ", on " + x.most_on + " (" + option + ")";
+         + ", on " + x.largest_on + " (" + option + ")";
 }
 
-std::string describe_no_room(const why_waiting& x) {
+std::string describe_no_capacity(const why_waiting& x) {
   auto out = "it needs " + to_string(x.size) + "; ";
-  if (x.is_behind && !x.saved_on.empty())
-    return out + x.saved_on
+  if (x.is_behind && !x.reserved_on.empty())
+    return out + x.reserved_on
            + " keeps room for it, after a task that has waited longer";
   if (x.is_behind)
     out += "the free room is kept for a task that has waited longer";
@@ -59,9 +59,10 @@ std::string describe_no_room(const why_waiting& x) {
     out += "no GPU is free";
   else
     out += "the most that is free is " + describe_amount(*x.lacking, x.most)
-           + ", on " + x.most_on;
-  return x.saved_on.empty() ? out
-                            : out + "; " + x.saved_on + " keeps room for it";
+           + ", on " + x.largest_on;
+  return x.reserved_on.empty()
+           ? out
+           : out + "; " + x.reserved_on + " keeps room for it";
 }
 
 /// Pairs of a node's name and its total or free resources.
@@ -69,7 +70,7 @@ using node_amounts = std::vector<std::pair<const std::string*, resources>>;
 
 /// Sets `out.lacking` to the scarcest resource of which no worker in *xs* has
 /// enough, if there is one.
-void find_lack(const node_amounts& xs, why_waiting& out) {
+void find_scarce_resource(const node_amounts& xs, why_waiting& out) {
   for (auto what : all_resources) {
     auto largest
       = std::ranges::max(xs, {}, [&](auto& x) { return x.second[what]; });
@@ -77,7 +78,7 @@ void find_lack(const node_amounts& xs, why_waiting& out) {
       continue;
     out.lacking = what;
     out.most = largest.second[what];
-    out.most_on = *largest.first;
+    out.largest_on = *largest.first;
   }
 }
 
@@ -114,7 +115,7 @@ std::string to_string(const why_waiting& x) {
     case why_waiting::cause::too_heavy:
       return describe_too_large(x);
     case why_waiting::cause::not_together:
-      return describe_no_room(x);
+      return describe_no_capacity(x);
     case why_waiting::cause::all_busy:
       return x.matching_workers == 1
                ? "the only worker that can run it is busy"
@@ -155,12 +156,13 @@ why_waiting dispatcher::explain(uint32_t task_class) const {
     result.rule
       = x.bad_rule.empty() ? failing_rule(x.rules, labels) : x.bad_rule;
   } else {
-    explain_room(x, result);
+    explain_capacity(x, result);
   }
   return result;
 }
 
-void dispatcher::explain_room(const class_state& x, why_waiting& out) const {
+void dispatcher::explain_capacity(const class_state& x,
+                                  why_waiting& out) const {
   node_amounts totals;
   node_amounts idle;
   for (auto& [key, w] : workers_) {
@@ -176,14 +178,14 @@ void dispatcher::explain_room(const class_state& x, why_waiting& out) const {
   }
   using cause = why_waiting::cause;
   if (x.saved.on)
-    out.saved_on = x.saved.on->key.node;
+    out.reserved_on = x.saved.on->key.node;
   if (idle.empty()) {
     out.why = cause::too_heavy;
-    find_lack(totals, out);
+    find_scarce_resource(totals, out);
   } else if (best_worker(x, false)) {
     out.why = cause::free_slots;
   } else {
-    find_lack(idle, out);
+    find_scarce_resource(idle, out);
     auto lacks_slots = out.lacking.value_or(resource::slots) == resource::slots;
     out.why = out.free_slots == 0 && lacks_slots ? cause::all_busy
                                                  : cause::not_together;

@@ -48,12 +48,12 @@ struct why_waiting {
   std::optional<resource> lacking;
   /// The largest amount of *lacking* on any worker, and that worker's node.
   uint64_t most = 0;
-  std::string most_on;
+  std::string largest_on;
   /// A worker has enough free resources, but they are reserved for a task that
   /// has waited longer.
   bool is_behind = false;
   /// The node on which the class has a reservation, if any.
-  std::string saved_on;
+  std::string reserved_on;
   /// With `no_such_labels`: first rule that no worker meets, or all rules
   /// together if each is met by some worker.
   std::string rule;

@@ -25,7 +25,7 @@ result<> check_task_event(const std::string& name) {
       + " is not an event; use task-ended:PRODUCT or task-failed:PRODUCT"};
 }
 
-bool awaits_tasks(const proto::Schedule& rules) {
+bool waits_for_task_events(const proto::Schedule& rules) {
   return std::ranges::any_of(rules.on(), is_task_event);
 }
 

@@ -26,7 +26,7 @@ bool is_task_event(std::string_view name);
 result<> check_task_event(const std::string& name);
 
 /// Returns whether a trigger waits for a `task-ended:` or `task-failed:` event.
-bool awaits_tasks(const proto::Schedule& rules);
+bool waits_for_task_events(const proto::Schedule& rules);
 
 /// Checks an event name that begins with `failed_prefix`.
 result<> check_failed_event(const std::string& name);

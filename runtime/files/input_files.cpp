@@ -47,7 +47,7 @@ const char* flaw_of_input(const proto::FileEntry& x, const manifest& xs,
     return "must have a target if it is a link, and only then";
   auto is_hash = [](auto& id) { return is_object_id(id); };
   if (has_chunks
-      && !(is_sound_entry(x) && std::ranges::all_of(x.chunks(), is_hash)))
+      && !(is_valid_entry(x) && std::ranges::all_of(x.chunks(), is_hash)))
     return "must have a SHA-256 in lower case for each 256 KiB of its size";
   return nullptr;
 }

@@ -77,7 +77,7 @@ private:
 
 } // namespace
 
-bool is_sound_entry(const proto::FileEntry& x) {
+bool is_valid_entry(const proto::FileEntry& x) {
   auto chunks = static_cast<uint64_t>(x.chunks_size());
   if (!is_inner_path(x.path()) || x.mode() > 0777)
     return false;
@@ -215,7 +215,7 @@ result<manifest> decode_manifest(const std::vector<std::string>& pages) {
       return damaged("is too long");
   }
   for (auto& x : out)
-    if (!is_sound_entry(x))
+    if (!is_valid_entry(x))
       return damaged("has the invalid entry " + in_quotes(x.path()));
   return out;
 }

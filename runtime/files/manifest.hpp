@@ -29,7 +29,7 @@ inline constexpr size_t manifest_batch_entries = 200'000;
 error too_many_files();
 
 /// Returns whether the path of *x* stays inside, and its size fits its chunks.
-bool is_sound_entry(const proto::FileEntry& x);
+bool is_valid_entry(const proto::FileEntry& x);
 
 /// Sorts *xs* by path. Of entries with the same path, keeps the last.
 void sort_manifest(manifest& xs);

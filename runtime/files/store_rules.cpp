@@ -14,36 +14,36 @@ namespace {
 constexpr int64_t short_grace_ms = 300'000;
 
 /// Enough for a sync and a commit on a busy disk.
-constexpr int64_t least_ticket_life_ms = 30'000;
+constexpr int64_t min_ticket_life_ms = 30'000;
 
-uint64_t room_below(uint64_t limit, uint64_t used, uint64_t credit) {
+uint64_t bytes_below_limit(uint64_t limit, uint64_t used, uint64_t credit) {
   used -= std::min(used, credit);
   return limit - std::min(limit, used);
 }
 
-uint64_t room_on_managers(const store_room& x) {
+uint64_t free_on_managers(const store_quota& x) {
   return x.command.has_bucket()
            ? UINT64_MAX
-           : room_below(x.command.max_own_bytes(), x.own_bytes,
-                        x.command.uploader().credit_bytes());
+           : bytes_below_limit(x.command.max_own_bytes(), x.own_bytes,
+                               x.command.uploader().credit_bytes());
 }
 
-uint64_t room_of_product(const store_room& x) {
+uint64_t free_for_product(const store_quota& x) {
   auto& who = x.command.uploader();
-  return who.has_max_bytes()
-           ? room_below(who.max_bytes(), x.product_bytes, who.credit_bytes())
-           : UINT64_MAX;
+  return who.has_max_bytes() ? bytes_below_limit(
+           who.max_bytes(), x.product_bytes, who.credit_bytes())
+                             : UINT64_MAX;
 }
 
 } // namespace
 
-uint64_t store_room::free_bytes() const {
-  return std::min(room_on_managers(*this), room_of_product(*this));
+uint64_t store_quota::free_bytes() const {
+  return std::min(free_on_managers(*this), free_for_product(*this));
 }
 
-std::string store_room::why_full() const {
+std::string store_quota::why_full() const {
   if (auto& who = command.uploader();
-      room_of_product(*this) < room_on_managers(*this))
+      free_for_product(*this) < free_on_managers(*this))
     return "the store of files is full for product " + who.product()
            + ": it has " + render_bytes(product_bytes) + " of "
            + render_bytes(who.max_bytes())
@@ -68,7 +68,7 @@ int64_t grace_of(const proto::FileObject& x, const proto::FilesHead& head,
 
 int64_t ticket_life_ms(const proto::FilesHead& head, int64_t grace_ms) {
   return std::max(checkpoint_grace_ms(grace_ms),
-                  head.buckets().empty() ? least_ticket_life_ms : 0);
+                  head.buckets().empty() ? min_ticket_life_ms : 0);
 }
 
 } // namespace coppice

@@ -13,7 +13,7 @@
 namespace coppice {
 
 /// Computes how much more an uploader may store.
-struct store_room {
+struct store_quota {
   /// Returns the free bytes, or the largest number if nothing limits them.
   uint64_t free_bytes() const;
 

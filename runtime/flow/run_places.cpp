@@ -5,7 +5,7 @@
 
 namespace coppice {
 
-void run_places::line_up(const limit& x, const task_id& run) {
+void run_places::enqueue_run(const limit& x, const task_id& run) {
   auto& own = lines_[x.of];
   own.all.insert(run);
   if (!own.active.contains(run))

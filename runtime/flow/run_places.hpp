@@ -30,7 +30,7 @@ public:
   // -- modifiers --------------------------------------------------------------
 
   /// Makes a run wait for a place, unless it has one.
-  void line_up(const limit& x, const task_id& run);
+  void enqueue_run(const limit& x, const task_id& run);
 
   /// Gives a run a place, even if none is free.
   void take(const limit& x, const task_id& run);

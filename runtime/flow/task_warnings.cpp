@@ -182,7 +182,7 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
   add_word_warnings(x, is_known, out);
   if (auto doubt = doubt_containers(x.argv(), x.script()); !doubt.empty())
     out.push_back((x.script().empty() ? "command: " : "script: ") + doubt);
-  if (auto doubt = doubt_indentation(x.script()); !doubt.empty())
+  if (auto doubt = indentation_warning(x.script()); !doubt.empty())
     out.push_back("script: " + doubt);
   if (with_line_feeds(x.script()).find("\r\n") != std::string::npos)
     out.emplace_back("script: some lines end in CRLF, but not the first, so "

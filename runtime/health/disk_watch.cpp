@@ -24,7 +24,7 @@ void disk_watch::end_write(const std::string& who, bool has_written,
   auto took = now - std::exchange(x.writes_since, std::nullopt).value_or(now);
   if (!has_written)
     return;
-  if (took >= hung_write)
+  if (took >= hung_write_time)
     fit_from_ = now + probation;
   if (took > slow_write_time)
     ++x.slow_in_a_row;
@@ -137,16 +137,16 @@ std::string disk_watch::failure(time_point now) const {
   for (auto& [name, x] : parts_) {
     if (!x.failure.empty())
       return x.failure;
-    if (x.writes_since && now - *x.writes_since >= hung_write)
+    if (x.writes_since && now - *x.writes_since >= hung_write_time)
       return "a write of " + name + " has not ended for more than "
-             + format_duration(hung_write);
+             + format_duration(hung_write_time);
   }
   return {};
 }
 
 bool disk_watch::is_slow() const {
   return std::ranges::any_of(
-    parts_, [](auto& x) { return x.second.slow_in_a_row >= slow_writes; });
+    parts_, [](auto& x) { return x.second.slow_in_a_row >= slow_write_count; });
 }
 
 bool disk_watch::has_damage() const {

@@ -28,10 +28,10 @@ public:
   /// The disk counts as slow if `slow_write_count` writes in a row each take
   /// longer than `slow_write_time`.
   static constexpr auto slow_write_time = std::chrono::milliseconds{100};
-  static constexpr uint32_t slow_writes = 5;
+  static constexpr uint32_t slow_write_count = 5;
 
   /// The disk counts as hung if one write takes this long.
-  static constexpr auto hung_write = std::chrono::seconds{3};
+  static constexpr auto hung_write_time = std::chrono::seconds{3};
 
   /// How long the disk must work after a failure before its manager `is_fit` to
   /// lead again.

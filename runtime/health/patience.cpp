@@ -20,8 +20,8 @@ constexpr milliseconds idle_patience = std::chrono::minutes{5};
 /// Maximum wait for a crashed node; its keeper would restart it sooner.
 constexpr milliseconds crash_patience = std::chrono::minutes{2};
 
-node_prospect prospect_of(const seen_silence& x, const node_entry& row,
-                          milliseconds silent) {
+silent_node_status prospect_of(const observed_silence& x, const node_entry& row,
+                               milliseconds silent) {
   auto& hold = row.hold;
   auto is_drained
     = hold
@@ -29,10 +29,10 @@ node_prospect prospect_of(const seen_silence& x, const node_entry& row,
           || drain_order(hold, x.cluster_ms) == proto::STOP_ATTEMPTS);
   if (is_drained || row.state == node_state::left
       || row.state == node_state::forgotten)
-    return node_prospect::written_off;
+    return silent_node_status::written_off;
   return proves_end(row) || row.start.incarnation > x.incarnation
-           ? node_prospect::crashed
-           : node_prospect::away;
+           ? silent_node_status::crashed
+           : silent_node_status::away;
 }
 
 std::string in_seconds(milliseconds x) {
@@ -41,10 +41,10 @@ std::string in_seconds(milliseconds x) {
 
 } // namespace
 
-silence weigh_silence(const seen_silence& x, const node_entry* listed,
-                      const patience_limits& limits) {
+silence effective_silence(const observed_silence& x, const node_entry* listed,
+                          const patience_limits& limits) {
   if (x.ends_with_node || (!listed && x.has_list))
-    return {x.unheard, node_prospect::written_off};
+    return {x.unheard, silent_node_status::written_off};
   if (!listed)
     return {x.unheard};
   auto& row = *listed;
@@ -54,7 +54,7 @@ silence weigh_silence(const seen_silence& x, const node_entry* listed,
     = is_down ? std::max(milliseconds{x.wall_ms - row.changed_ms}, none) : none;
   auto whole = x.is_inherited ? std::max(x.unheard, down_for) : x.unheard;
   auto node = prospect_of(x, row, whole);
-  if (node != node_prospect::away)
+  if (node != silent_node_status::away)
     return {whole, node};
   return {
     whole
@@ -62,12 +62,12 @@ silence weigh_silence(const seen_silence& x, const node_entry* listed,
     node};
 }
 
-milliseconds patience_for(milliseconds at_stake, node_prospect node, bool gains,
-                          const patience_limits& limits) {
-  auto wait = at_stake / 10;
-  if (node == node_prospect::written_off)
+milliseconds patience_for(milliseconds work_at_risk, silent_node_status node,
+                          bool gains, const patience_limits& limits) {
+  auto wait = work_at_risk / 10;
+  if (node == silent_node_status::written_off)
     wait = {};
-  else if (node == node_prospect::crashed)
+  else if (node == silent_node_status::crashed)
     wait = std::min(wait, crash_patience);
   else if (!gains)
     wait = std::max(wait, idle_patience);

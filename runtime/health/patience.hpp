@@ -29,7 +29,7 @@ struct patience_limits {
 };
 
 /// What the list of nodes says about a silent node.
-enum class node_prospect : uint8_t {
+enum class silent_node_status : uint8_t {
   /// The node may be partitioned or frozen.
   away,
   /// The node's process has ended. Its commands may still run, and its next
@@ -42,13 +42,13 @@ enum class node_prospect : uint8_t {
 /// How long a node counts as silent, and its status meanwhile.
 struct silence {
   std::chrono::milliseconds length{0};
-  node_prospect node = node_prospect::away;
+  silent_node_status node = silent_node_status::away;
 
   bool operator==(const silence&) const = default;
 };
 
 /// What a leader has observed about a silent node that holds an attempt.
-struct seen_silence {
+struct observed_silence {
   /// Incarnation of the node that holds the attempt.
   uint64_t incarnation = 0;
   /// Time since the node's last report, or since this leader took over.
@@ -67,15 +67,15 @@ struct seen_silence {
 /// Computes the silence that counts against a node, from the leader's
 /// observations and the node's row in the node list.
 /// @param listed The node's row; null if it is not in the list.
-silence weigh_silence(const seen_silence& x, const node_entry* listed,
-                      const patience_limits& limits);
+silence effective_silence(const observed_silence& x, const node_entry* listed,
+                          const patience_limits& limits);
 
 /// Returns the length of silence after which a command is given up.
-/// @param at_stake The work that would be lost.
+/// @param work_at_risk The work that would be lost.
 /// @param gains Whether the command could restart at once: a try is left, and
 ///              another worker has capacity.
-std::chrono::milliseconds patience_for(std::chrono::milliseconds at_stake,
-                                       node_prospect node, bool gains,
+std::chrono::milliseconds patience_for(std::chrono::milliseconds work_at_risk,
+                                       silent_node_status node, bool gains,
                                        const patience_limits& limits);
 
 /// Explains to users how long a command will be waited for.

@@ -12,7 +12,7 @@ bool bulk_lanes::hold(std::string_view frame) {
   auto actors = frame_header::read(frame).actors;
   auto x = std::ranges::find(lanes_, actors, &lane::actors);
   if (x == lanes_.end()) {
-    if (frame.size() < least_bulk)
+    if (frame.size() < min_bulk_bytes)
       return false;
     x = lanes_.insert(x, lane{actors});
   }

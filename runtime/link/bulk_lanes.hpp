@@ -24,7 +24,7 @@ public:
   static constexpr size_t most_open = 16;
 
   /// A smaller frame is queued only if its lane already has frames.
-  static constexpr size_t least_bulk = 4 << 10;
+  static constexpr size_t min_bulk_bytes = 4 << 10;
 
   /// Queues a copy of a bulk frame, unless it can be sent at once. Returns
   /// whether it was queued.

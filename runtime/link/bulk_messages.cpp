@@ -29,11 +29,11 @@ bool is_bulk(const proto::Request& x) {
 
 bool is_bulk(const proto::Reply& x) {
   // The answer to an append is short, and a service's client waits for it.
-  constexpr size_t longest_head = 4 << 10;
+  constexpr size_t max_short_reply_bytes = 4 << 10;
   return x.has_read_files() || x.has_backup() || x.has_log()
          || x.has_service_log() || x.has_folder() || x.has_file_marks()
          || has_much_data(x.attach().frames()) || !x.chunks().data().empty()
-         || (x.has_journal() && x.ByteSizeLong() > longest_head);
+         || (x.has_journal() && x.ByteSizeLong() > max_short_reply_bytes);
 }
 
 bool is_bulk(const proto::PeerMessage& x) {

@@ -9,11 +9,11 @@ namespace coppice::net {
 
 namespace {
 
-constexpr double least_window = 4 << 10;
-constexpr double most_window = 16 << 20;
+constexpr double min_window_bytes = 4 << 10;
+constexpr double max_window_bytes = 16 << 20;
 
-constexpr double least_slice = 2 << 10;
-constexpr double most_slice = 64 << 10;
+constexpr double min_slice_bytes = 2 << 10;
+constexpr double max_slice_bytes = 64 << 10;
 
 /// Added to the window in each round trip, so that competing connections
 /// converge to equal shares.
@@ -25,7 +25,7 @@ constexpr auto window_life = std::chrono::seconds{1};
 
 /// If the queueing delay stays high for this long despite a small window, other
 /// traffic or a longer path causes it, so the base delay is reset.
-constexpr auto longest_starving = std::chrono::seconds{2};
+constexpr auto max_starvation = std::chrono::seconds{2};
 
 } // namespace
 
@@ -36,7 +36,8 @@ size_t bulk_window::room(time now) {
   }
   if (static_cast<double>(flight_) >= size_)
     return 0;
-  return static_cast<size_t>(std::clamp(size_ / 8, least_slice, most_slice));
+  return static_cast<size_t>(
+    std::clamp(size_ / 8, min_slice_bytes, max_slice_bytes));
 }
 
 void bulk_window::sent(size_t bytes, time now) {
@@ -45,14 +46,14 @@ void bulk_window::sent(size_t bytes, time now) {
 }
 
 bulk_window::time bulk_window::queued(time one_way, time round_trip, time now) {
-  if (round_trip < least_round_trip_
-      || now - starved_since_.value_or(now) > longest_starving)
-    least_round_trip_ = round_trip;
+  if (round_trip < min_round_trip_
+      || now - starved_since_.value_or(now) > max_starvation)
+    min_round_trip_ = round_trip;
   // The two clocks drift, so bound the outbound queueing delay by the queueing
   // delay of the round trip.
-  auto both_ways = round_trip - least_round_trip_;
-  least_one_way_ = std::clamp(least_one_way_, one_way - both_ways, one_way);
-  auto out = one_way - least_one_way_;
+  auto both_ways = round_trip - min_round_trip_;
+  min_one_way_ = std::clamp(min_one_way_, one_way - both_ways, one_way);
+  auto out = one_way - min_one_way_;
   if (out > target && size_ < first_size)
     starved_since_ = starved_since_.value_or(now);
   else
@@ -78,7 +79,7 @@ bool bulk_window::received(time arrived, time now) {
     size_ = std::min(goal, size_ + bytes);
   else if (queue > target)
     size_ = std::max(goal, size_ - bytes / 2);
-  size_ = std::clamp(size_, least_window, most_window);
+  size_ = std::clamp(size_, min_window_bytes, max_window_bytes);
   return true;
 }
 

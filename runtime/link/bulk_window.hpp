@@ -52,8 +52,8 @@ private:
   double size_ = first_size;
   time last_receipt_{};
   /// The base delays, without any queueing.
-  time least_round_trip_ = time::max();
-  time least_one_way_{};
+  time min_round_trip_ = time::max();
+  time min_one_way_{};
   /// Since when the delay has exceeded `target` despite a small window.
   std::optional<time> starved_since_;
 };

@@ -31,7 +31,7 @@ public:
       x.mutable_pacing()->set_is_welcome(true);
     auto waits
       = is_welcome_ && x.number() != 0
-        && (!held_.empty() || x.ByteSizeLong() >= bulk_lanes::least_bulk);
+        && (!held_.empty() || x.ByteSizeLong() >= bulk_lanes::min_bulk_bytes);
     auto done = append_frame(waits ? held_ : output, x);
     release(now);
     return done;

@@ -12,7 +12,7 @@ namespace {
 
 /// Payloads are read in parts of at most this size, and each part counts as a
 /// heartbeat.
-constexpr size_t longest_read = 16 << 10;
+constexpr size_t max_link_read_bytes = 16 << 10;
 
 std::string bare_frame(frame_kind x) {
   return {frame_header{x}.bytes().data(), frame_header::size};
@@ -35,7 +35,7 @@ size_t sliced_link::wanted() const {
   if (frame_.empty())
     return frame_header::size;
   return std::min(frame_header::size + header_.length - frame_.size(),
-                  longest_read);
+                  max_link_read_bytes);
 }
 
 std::string sliced_link::receive(std::string_view bytes, std::vector<char>& out,

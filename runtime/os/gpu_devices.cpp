@@ -103,8 +103,8 @@ gpu_devices find_gpus(const std::filesystem::path& root) {
   return out;
 }
 
-void show_gpus(const std::vector<std::string>& devices, bool is_amd,
-               proto::StartCommand& to) {
+void set_visible_gpus(const std::vector<std::string>& devices, bool is_amd,
+                      proto::StartCommand& to) {
   std::string names;
   std::string places;
   for (size_t i = 0; i < devices.size(); ++i) {

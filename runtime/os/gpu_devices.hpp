@@ -28,7 +28,7 @@ struct gpu_devices {
 gpu_devices find_gpus(const std::filesystem::path& root = "/");
 
 /// Lets a command see only *devices*.
-void show_gpus(const std::vector<std::string>& devices, bool is_amd,
-               proto::StartCommand& to);
+void set_visible_gpus(const std::vector<std::string>& devices, bool is_amd,
+                      proto::StartCommand& to);
 
 } // namespace coppice

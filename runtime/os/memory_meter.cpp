@@ -41,7 +41,8 @@ memory_meter::reading memory_meter::measure(const std::vector<command>& xs) {
         bytes = std::min(bytes, sum_over(own, own_part_of_memory));
       auto took = clock::now() - from;
       for_shared += took;
-      next_shared_scan_[x.launch_id] = from + took * (x.is_policed ? 10 : 100);
+      next_shared_scan_[x.launch_id]
+        = from + took * (x.needs_frequent_measuring ? 10 : 100);
     }
     out.bytes.emplace(x.launch_id, bytes);
   }

@@ -27,7 +27,7 @@ public:
     pid_t pid = 0;
     uint64_t peak_bytes = 0;
     /// Whether the command has a memory limit that is enforced with this meter.
-    bool is_policed = false;
+    bool needs_frequent_measuring = false;
   };
 
   struct reading {

@@ -34,7 +34,7 @@ public:
   }
 
   /// Returns the node whose own runs `next` asks for; empty for the cluster.
-  std::string asked_node() const {
+  std::string queried_node() const {
     return request_.has_list() ? node_ : std::string{};
   }
 

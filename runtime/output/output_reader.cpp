@@ -52,7 +52,7 @@ output_reader::output_reader(output_order order) : order_(std::move(order)) {
 }
 
 proto::Request output_reader::next() const {
-  auto node = run_ ? run_->asked_node() : order_.node;
+  auto node = run_ ? run_->queried_node() : order_.node;
   return node.empty() ? unrouted_request() : at_node(unrouted_request(), node);
 }
 
@@ -99,7 +99,7 @@ void output_reader::on_run_reply(const proto::Reply& x, output_step& out) {
   auto id = run_->on_reply(x, out);
   if (!id)
     return;
-  order_.node = run_->asked_node();
+  order_.node = run_->queried_node();
   run_.reset();
   find(*id + order_.name.substr(length_of_flow_name(order_.name)), out);
 }

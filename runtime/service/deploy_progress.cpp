@@ -65,7 +65,7 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
   auto name = revision_text(x.revision());
   auto wanted = instances_of(x.spec());
   uint32_t ready = 0;
-  auto is_unwell = false;
+  auto has_unhealthy_instance = false;
   std::string waits;
   for (auto& place : x.places()) {
     auto is_current = place.revision() == x.revision();
@@ -75,7 +75,7 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
         && !x.deploy().has_good())
       return {progress_state::failed, name + " failed: " + place.why()};
     if (is_current && place.status() == proto::SERVICE_UNHEALTHY)
-      is_unwell = !x.deploy().has_good();
+      has_unhealthy_instance = !x.deploy().has_good();
     ready += is_current && place.status() == proto::SERVICE_READY ? 1 : 0;
     if (auto text = wait_at(x, place); !text.empty())
       waits = std::move(text);
@@ -87,7 +87,7 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
     return {progress_state::done, name + " runs, " + count + " ready"};
   return {progress_state::under_way,
           name + ", " + count + " done" + (waits.empty() ? "" : "; " + waits),
-          is_unwell};
+          has_unhealthy_instance};
 }
 
 } // namespace

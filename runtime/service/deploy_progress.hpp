@@ -19,7 +19,7 @@ struct deploy_progress {
   std::string text;
   /// Whether an instance is unhealthy, with no good revision to roll back to.
   /// The change has failed if this lasts.
-  bool is_unwell = false;
+  bool has_unhealthy_instance = false;
 };
 
 /// Returns the progress of a change to a service.

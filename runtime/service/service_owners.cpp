@@ -18,8 +18,8 @@ T what_remains(T cap, T taken) {
 
 } // namespace
 
-proto::Room room_of_services(const std::vector<proto::ServiceRow>& all,
-                             const std::string& product) {
+proto::Room resources_of_services(const std::vector<proto::ServiceRow>& all,
+                                  const std::string& product) {
   proto::Room out;
   for (auto& row : all) {
     auto& x = row.spec();
@@ -60,7 +60,7 @@ result<> check_member_service(const proto::ServiceSpec& x,
   std::erase_if(all, [&](auto& y) { return y.spec().name() == x.name(); });
   *all.emplace_back().mutable_spec() = x;
   auto& product = x.run_as().product();
-  auto booked = room_of_services(all, product);
+  auto booked = resources_of_services(all, product);
   if ((caps.has_max_slots() && booked.slots() > caps.max_slots())
       || (caps.has_max_ram_bytes()
           && booked.ram_mib() << 20 > caps.max_ram_bytes())

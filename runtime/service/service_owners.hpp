@@ -17,8 +17,8 @@ namespace coppice {
 
 /// Returns the resources that all instances of members' services in *product*
 /// book together.
-proto::Room room_of_services(const std::vector<proto::ServiceRow>& all,
-                             const std::string& product);
+proto::Room resources_of_services(const std::vector<proto::ServiceRow>& all,
+                                  const std::string& product);
 
 /// Returns a product's caps minus the resources *taken* by its services.
 proto::ProductLimits minus_services(proto::ProductLimits x,

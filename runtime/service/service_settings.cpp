@@ -58,7 +58,7 @@ milliseconds min_healthy_of(const proto::ServiceSpec& x) {
   return milliseconds{x.has_min_healthy_ms() ? x.min_healthy_ms() : 10'000};
 }
 
-milliseconds unwell_patience_of(const proto::ServiceSpec& x) {
+milliseconds unhealthy_timeout_of(const proto::ServiceSpec& x) {
   return std::max(min_healthy_of(x), milliseconds{10'000});
 }
 
@@ -128,7 +128,7 @@ std::string describe_size(const resources& x) {
   return out;
 }
 
-bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y) {
+bool can_keep_instances(proto::ServiceSpec x, proto::ServiceSpec y) {
   clear_non_worker_keys(x);
   clear_non_worker_keys(y);
   return google::protobuf::util::MessageDifferencer::Equals(x, y);
@@ -140,7 +140,7 @@ proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
     return x;
   auto out = x;
   out.mutable_runs_in()->set_digest(row.spec().runs_in().digest());
-  return runs_alike(row.spec(), out) ? out : x;
+  return can_keep_instances(row.spec(), out) ? out : x;
 }
 
 } // namespace coppice

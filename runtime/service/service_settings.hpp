@@ -23,7 +23,7 @@ std::chrono::milliseconds min_healthy_of(const proto::ServiceSpec& x);
 
 /// Returns the total time for which an instance of a new revision may be
 /// unhealthy before the deploy fails.
-std::chrono::milliseconds unwell_patience_of(const proto::ServiceSpec& x);
+std::chrono::milliseconds unhealthy_timeout_of(const proto::ServiceSpec& x);
 
 std::chrono::milliseconds drain_of(const proto::ServiceSpec& x);
 
@@ -52,7 +52,7 @@ std::string describe_size(const resources& x);
 
 /// Returns whether instances that were started with the spec *x* can keep
 /// running under *y*, without a restart.
-bool runs_alike(proto::ServiceSpec x, proto::ServiceSpec y);
+bool can_keep_instances(proto::ServiceSpec x, proto::ServiceSpec y);
 
 /// Returns *x* with the image digest that is currently running, if that lets
 /// the instances keep running. Otherwise returns *x* unchanged.

@@ -15,7 +15,7 @@ public:
   using ms = std::chrono::milliseconds;
 
   void arrived(int64_t tasks, ms now) {
-    if (now - sampled_at_ >= least_step) {
+    if (now - sampled_at_ >= min_sample_interval) {
       rises_ = balance_ > sampled_ ? rises_ + 1 : 0;
       if (rises_ == 0)
         balance_ = 0;
@@ -31,21 +31,21 @@ public:
   }
 
   bool is_growing(ms now) const {
-    return rises_ >= least_rises && balance_ >= least_tasks
+    return rises_ >= min_rises && balance_ >= min_backlog_tasks
            && now - sampled_at_ <= 2 * step_;
   }
 
 private:
-  static constexpr ms least_step{20'000};
-  static constexpr auto least_rises = 3;
-  static constexpr auto least_tasks = 10;
+  static constexpr ms min_sample_interval{20'000};
+  static constexpr auto min_rises = 3;
+  static constexpr auto min_backlog_tasks = 10;
 
   /// Arrivals minus starts since the backlog began to grow: the current value,
   /// and the value at the last sample.
   int64_t balance_ = 0;
   int64_t sampled_ = 0;
 
-  ms sampled_at_ = -least_step;
+  ms sampled_at_ = -min_sample_interval;
   /// Time between the last two samples.
   ms step_{0};
   /// Number of consecutive samples at which the backlog had grown.

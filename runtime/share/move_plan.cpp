@@ -13,14 +13,15 @@ namespace coppice {
 namespace {
 
 /// Maximum number of waiting tasks that one plan considers.
-constexpr auto most_planned = 64;
+constexpr auto max_planned_tasks = 64;
 
-class move_planner {
+class preemption_planner {
 public:
-  move_planner(const std::vector<movable>& attempts, const share_book& shares,
-               const room_finder& free_room)
+  preemption_planner(const std::vector<movable>& attempts,
+                     const share_book& shares,
+                     const capacity_finder& free_capacity)
     : shares_(shares),
-      free_room_(free_room) {
+      free_capacity_(free_capacity) {
     for (auto& x : attempts)
       if (x.is_leaving)
         remove(x);
@@ -33,11 +34,11 @@ public:
   }
 
   /// Plans capacity for one task, on the worker where preemption costs least.
-  std::optional<planned_room> place(const room_need& x) {
+  std::optional<planned_preemption> place(const unmet_demand& x) {
     const worker_key* where = nullptr;
     victims best;
     for (auto& [worker, here] : sites_) {
-      auto room = free_room_(x.task_class, worker);
+      auto room = free_capacity_(x.task_class, worker);
       auto found = room ? victims_for(x, here, *room) : std::nullopt;
       if (found && (!where || is_cheaper(*found, best))) {
         where = &worker;
@@ -46,7 +47,7 @@ public:
     }
     if (!where)
       return std::nullopt;
-    planned_room out{x.product, x.task_class, *where, {}};
+    planned_preemption out{x.product, x.task_class, *where, {}};
     for (auto* y : best) {
       out.moves.push_back(y->key);
       remove(*y);
@@ -78,7 +79,7 @@ private:
   }
 
   std::tuple<double, int, int64_t> cost_of(const movable* x) {
-    return {-level_of(x->key.task.product), x->priority, x->stake_ms};
+    return {-level_of(x->key.task.product), x->priority, x->lost_work_ms};
   }
 
   bool is_cheaper(const victims& x, const victims& y) {
@@ -88,7 +89,7 @@ private:
 
   /// Returns whether the attempt *y* may be preempted for *x*.
   /// @param freed The resources of the victims already chosen for *x*.
-  bool yields(const movable& y, const room_need& x, holdings& freed) {
+  bool yields(const movable& y, const unmet_demand& x, holdings& freed) {
     auto product = y.key.task.product;
     if (product == x.product)
       return y.priority < x.priority;
@@ -97,7 +98,7 @@ private:
            || (held(x.product).slots == 0 && !x.is_preemptible && !y.has_moved);
   }
 
-  std::optional<victims> victims_for(const room_need& x, const site& here,
+  std::optional<victims> victims_for(const unmet_demand& x, const site& here,
                                      resources room) {
     room = (room + here.freed).less(here.taken);
     holdings freed;
@@ -122,19 +123,21 @@ private:
   }
 
   const share_book& shares_;
-  const room_finder& free_room_;
+  const capacity_finder& free_capacity_;
   std::map<worker_key, site> sites_;
   holdings held_;
 };
 
 } // namespace
 
-std::vector<planned_room>
-plan_moves(std::vector<room_need> needs, const std::vector<movable>& attempts,
-           const share_book& shares, const room_finder& free_room) {
-  move_planner planner{attempts, shares, free_room};
-  std::vector<planned_room> out;
-  for (auto i = 0; i < most_planned && !needs.empty(); ++i) {
+std::vector<planned_preemption>
+choose_preemptions(std::vector<unmet_demand> needs,
+                   const std::vector<movable>& attempts,
+                   const share_book& shares,
+                   const capacity_finder& free_capacity) {
+  preemption_planner planner{attempts, shares, free_capacity};
+  std::vector<planned_preemption> out;
+  for (auto i = 0; i < max_planned_tasks && !needs.empty(); ++i) {
     auto next = std::ranges::min_element(needs, {}, [&](auto& x) {
       return std::pair{planner.level_of(x.product), -int64_t{x.priority}};
     });

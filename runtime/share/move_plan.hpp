@@ -22,7 +22,7 @@ struct movable {
   resources size;
   int priority = 0;
   /// Running time that preempting the attempt would waste.
-  int64_t stake_ms = 0;
+  int64_t lost_work_ms = 0;
   /// An earlier attempt of the same task was preempted.
   bool has_moved = false;
   /// The attempt has already been asked to stop.
@@ -30,7 +30,7 @@ struct movable {
 };
 
 /// Waiting tasks of one product and class that cannot start.
-struct room_need {
+struct unmet_demand {
   uint32_t product = 0;
   uint32_t task_class = 0;
   resources size;
@@ -40,7 +40,7 @@ struct room_need {
 };
 
 /// The worker that a waiting task will get, and the attempts to preempt there.
-struct planned_room {
+struct planned_preemption {
   uint32_t product = 0;
   uint32_t task_class = 0;
   worker_key worker;
@@ -50,7 +50,7 @@ struct planned_room {
 
 /// Returns a worker's free resources for a class; `nullopt` if the worker
 /// cannot run the class.
-using room_finder
+using capacity_finder
   = std::function<std::optional<resources>(uint32_t, const worker_key&)>;
 
 /// Plans preemptions for a limited number of tasks, starting with the product
@@ -60,8 +60,10 @@ using room_finder
 /// is higher than the other's will be. So each preemption evens out the levels,
 /// and none is reversed. If that rule leaves a product with nothing, a task is
 /// still preempted once, but only for a task that is not preemptible itself.
-std::vector<planned_room>
-plan_moves(std::vector<room_need> needs, const std::vector<movable>& attempts,
-           const share_book& shares, const room_finder& free_room);
+std::vector<planned_preemption>
+choose_preemptions(std::vector<unmet_demand> needs,
+                   const std::vector<movable>& attempts,
+                   const share_book& shares,
+                   const capacity_finder& free_capacity);
 
 } // namespace coppice

@@ -65,7 +65,8 @@ void share_book::count_served(uint32_t product) {
 }
 
 void share_book::count_end(uint32_t product, bool was_short, ms now) {
-  accounts_[product].quick_at = was_short ? std::optional{now} : std::nullopt;
+  accounts_[product].short_task_ended_at
+    = was_short ? std::optional{now} : std::nullopt;
 }
 
 void share_book::advance(uint32_t product, account& x) {

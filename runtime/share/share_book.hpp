@@ -49,7 +49,7 @@ public:
     /// See `rank::served`.
     uint64_t served = 0;
     /// When the product's last task ended, if that task was short.
-    std::optional<ms> quick_at;
+    std::optional<ms> short_task_ended_at;
     /// The product is in `advanced_`.
     bool has_advanced = false;
   };

@@ -14,7 +14,7 @@ namespace {
 /// Shorter waits are not reported.
 constexpr int64_t long_wait_ms = 60'000;
 
-std::string describe_standing(const share_facts& x) {
+std::string describe_standing(const fair_share_info& x) {
   auto out = "product " + x.product + " has share "
              + std::to_string(share_of(x.limits)) + ", and holds ";
   for (auto what : all_resources)
@@ -26,10 +26,10 @@ std::string describe_standing(const share_facts& x) {
   return out;
 }
 
-void explain_cap(const share_facts& x, proto::ExplainReply& out) {
+void explain_cap(const fair_share_info& x, proto::ExplainReply& out) {
   auto for_good = exceeded_cap(x.limits, {}, x.size);
   auto what = for_good ? for_good : exceeded_cap(x.limits, x.held, x.size);
-  if (x.yields_cap && !out.stuck())
+  if (x.yields_to_larger_task && !out.stuck())
     out.set_lines(0, "the room below the caps of product " + x.product
                        + " is kept for a larger task");
   if (!what || out.stuck())
@@ -46,7 +46,7 @@ void explain_cap(const share_facts& x, proto::ExplainReply& out) {
 
 } // namespace
 
-void explain_share(const share_facts& x, int64_t now_ms,
+void explain_share(const fair_share_info& x, int64_t now_ms,
                    proto::ExplainReply& out) {
   explain_cap(x, out);
   if (out.stuck())

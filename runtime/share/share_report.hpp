@@ -12,7 +12,7 @@
 namespace coppice {
 
 /// A queued task, and the allocation and limits of its product.
-struct share_facts {
+struct fair_share_info {
   std::string product;
   proto::ProductLimits limits;
   resources held;
@@ -26,14 +26,14 @@ struct share_facts {
   /// The product's tasks keep arriving faster than they start.
   bool is_growing = false;
   /// The task waits so that a larger one can start within the product's cap.
-  bool yields_cap = false;
+  bool yields_to_larger_task = false;
 };
 
 /// Adds to the explanation of a waiting task how shares and caps affect it.
 /// @param now_ms Unix time in milliseconds.
 /// @pre *out* has the task, and its first line explains the wait in terms of
 ///      workers.
-void explain_share(const share_facts& x, int64_t now_ms,
+void explain_share(const fair_share_info& x, int64_t now_ms,
                    proto::ExplainReply& out);
 
 } // namespace coppice

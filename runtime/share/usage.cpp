@@ -14,7 +14,7 @@ namespace {
 constexpr int64_t usage_day_ms = 86'400'000;
 
 /// Limits the number of daily rows for one attempt, even if a clock was wrong.
-constexpr int64_t longest_usage_ms = 3'660 * usage_day_ms;
+constexpr int64_t max_usage_ms = 3'660 * usage_day_ms;
 
 void add_hours(proto::UsageHours& to, const proto::UsageHours& x) {
   to.set_slot_hours(to.slot_hours() + x.slot_hours());
@@ -53,7 +53,7 @@ uint32_t usage_day(int64_t date_ms) {
 
 void spread_usage(const attempt_usage& x, usage_rows& out) {
   auto at = std::max<int64_t>(x.began_ms, 0);
-  auto end = at + std::min(x.held_ms, longest_usage_ms);
+  auto end = at + std::min(x.held_ms, max_usage_ms);
   for (auto cpu_left = x.cpu_ms; at < end;) {
     auto until = std::min(end, (at / usage_day_ms + 1) * usage_day_ms);
     auto ms = static_cast<uint64_t>(until - at);

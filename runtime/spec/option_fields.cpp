@@ -73,7 +73,7 @@ const option_field* find_unmet_requirement(const proto::TaskSpec& x) {
   return nullptr;
 }
 
-void keep_only_work(proto::TaskSpec& x) {
+void keep_only_result_fields(proto::TaskSpec& x) {
   for (auto& field : option_fields())
     if (!field.changes_result)
       clear_field_at(x, field.path);

@@ -30,7 +30,7 @@ const option_field* find_unmet_requirement(const proto::TaskSpec& x);
 
 /// Clears the fields that do not change the result. Afterwards, two specs are
 /// equal if they describe the same work.
-void keep_only_work(proto::TaskSpec& x);
+void keep_only_result_fields(proto::TaskSpec& x);
 
 /// Rewrites an error of `check_spec` for a definition file, as `KEY: reason`,
 /// with keys in place of paths.

@@ -77,7 +77,7 @@ std::string with_line_feeds(std::string script) {
   return script;
 }
 
-std::string doubt_indentation(std::string_view script) {
+std::string indentation_warning(std::string_view script) {
   auto words = interpreter_of(script);
   auto runs = [&](const char* name) {
     return std::ranges::any_of(words,

@@ -22,6 +22,6 @@ std::string first_line_of_script(std::string_view script);
 std::string with_line_feeds(std::string script);
 
 /// Returns a warning if indentation seems to break a script; otherwise empty.
-std::string doubt_indentation(std::string_view script);
+std::string indentation_warning(std::string_view script);
 
 } // namespace coppice

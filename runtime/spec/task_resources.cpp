@@ -23,7 +23,7 @@ resources size_of(const proto::TaskSpec& x) {
 
 uint64_t next_ram(const proto::TaskResources& x, uint64_t bytes) {
   return std::max(bytes,
-                  std::min({2 * bytes, x.ram_max_bytes(), most_ram_bytes}));
+                  std::min({2 * bytes, x.ram_max_bytes(), max_task_ram_bytes}));
 }
 
 result<> check_resources(const proto::ExecPayload& exec) {
@@ -38,7 +38,8 @@ result<> check_resources(const proto::ExecPayload& exec) {
   if (x.ram_bytes() == 0 && x.ram_max_bytes() > 0)
     return wrong("ram_bytes", "is missing: ram_max needs a first value");
   if (x.ram_bytes() > 0
-      && (x.ram_bytes() < least_ram_bytes || x.ram_bytes() > most_ram_bytes))
+      && (x.ram_bytes() < min_task_ram_bytes
+          || x.ram_bytes() > max_task_ram_bytes))
     return wrong("ram_bytes", "is " + std::to_string(x.ram_bytes())
                                 + " bytes; it must be from 8 MiB to 1024 TiB");
   if (x.ram_max_bytes() > 0 && x.ram_max_bytes() < x.ram_bytes())

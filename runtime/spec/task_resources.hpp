@@ -16,10 +16,10 @@
 namespace coppice {
 
 /// Minimum memory request; a program cannot start with less.
-inline constexpr uint64_t least_ram_bytes = uint64_t{8} << 20;
+inline constexpr uint64_t min_task_ram_bytes = uint64_t{8} << 20;
 
 /// Maximum memory request; more than any machine has.
-inline constexpr uint64_t most_ram_bytes = uint64_t{1} << 50;
+inline constexpr uint64_t max_task_ram_bytes = uint64_t{1} << 50;
 
 /// Error code of an attempt that used more than its `ram_bytes`.
 inline constexpr std::string_view out_of_memory_code = "out_of_memory";

@@ -18,7 +18,7 @@ namespace coppice {
 inline constexpr std::chrono::seconds session_timeout{30};
 
 /// Maximum time for which a worker holds a long poll for frames.
-inline constexpr std::chrono::milliseconds longest_frame_wait{1'500};
+inline constexpr std::chrono::milliseconds max_frame_wait{1'500};
 
 inline bool opens_session(const proto::AttachRequest& x) {
   return x.opens_case() != proto::AttachRequest::OPENS_NOT_SET;

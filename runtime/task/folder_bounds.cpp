@@ -15,7 +15,8 @@ namespace {
 constexpr std::chrono::milliseconds keep_successes = std::chrono::hours{24};
 
 /// Returns the free space that running commands should have.
-uint64_t target_free_bytes(const folder_bounds& bounds, const disk_room& disk) {
+uint64_t target_free_bytes(const folder_bounds& bounds,
+                           const disk_capacity& disk) {
   return std::max(bounds.reserve_bytes,
                   std::min(disk.size_bytes / 10, uint64_t{10} << 30));
 }
@@ -47,7 +48,7 @@ in_removal_order(std::vector<kept_folder> xs) {
 
 std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
                                            const folder_bounds& bounds,
-                                           disk_room disk, int64_t now_ms) {
+                                           disk_capacity disk, int64_t now_ms) {
   std::vector<attempt_key> out;
   auto remove_if = [&](const kept_folder& x, bool must_go) {
     if (must_go) {

@@ -44,7 +44,7 @@ struct kept_folder {
   bool has_succeeded = false;
 };
 
-struct disk_room {
+struct disk_capacity {
   uint64_t size_bytes = 0;
   uint64_t free_bytes = 0;
 };
@@ -54,6 +54,6 @@ struct disk_room {
 /// latest folder with outputs. Within each group, the oldest goes first.
 std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
                                            const folder_bounds& bounds,
-                                           disk_room disk, int64_t now_ms);
+                                           disk_capacity disk, int64_t now_ms);
 
 } // namespace coppice

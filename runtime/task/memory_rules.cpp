@@ -7,7 +7,7 @@
 
 namespace coppice {
 
-std::chrono::nanoseconds pause_after_measuring(std::chrono::nanoseconds took,
+std::chrono::nanoseconds delay_after_measuring(std::chrono::nanoseconds took,
                                                bool enforces_limits) {
   using namespace std::chrono_literals;
   return enforces_limits ? std::max<std::chrono::nanoseconds>(100ms, 10 * took)

@@ -15,7 +15,7 @@ namespace coppice {
 
 /// Returns the delay until the next measurement, so that measuring uses at most
 /// 10 % of a CPU if it enforces memory limits, and otherwise 1 %.
-std::chrono::nanoseconds pause_after_measuring(std::chrono::nanoseconds took,
+std::chrono::nanoseconds delay_after_measuring(std::chrono::nanoseconds took,
                                                bool enforces_limits);
 
 /// Returns the most memory that the processes of a command have used at once.

@@ -90,7 +90,7 @@ const std::string* find_exception(const std::vector<std::string>& lines) {
 
 } // namespace
 
-std::string telling_line(std::string_view output) {
+std::string error_summary_line(std::string_view output) {
   auto lines = plain_lines(output);
   if (auto* exception = find_exception(lines)) {
     std::string text{without_spaces(*exception)};
@@ -110,9 +110,9 @@ std::string telling_line(std::string_view output) {
            : clean_utf8(without_spaces(lines.back()), max_summary_line_bytes);
 }
 
-std::optional<proto::LogReply> read_kept(const proto::OutputEnd& x,
-                                         const proto::LogRequest& what,
-                                         bool has_ended) {
+std::optional<proto::LogReply> read_kept_output(const proto::OutputEnd& x,
+                                                const proto::LogRequest& what,
+                                                bool has_ended) {
   std::string_view data = x.data();
   auto is_dropped = data.empty() && x.size() > 0;
   if (is_dropped || x.size() < data.size()

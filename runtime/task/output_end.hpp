@@ -18,14 +18,14 @@ inline constexpr size_t max_output_end = size_t{4} << 10;
 
 /// Returns the last informative line of *output*, without escape sequences.
 /// Skips the frames of a stack trace, and Coppice's own notes.
-std::string telling_line(std::string_view output);
+std::string error_summary_line(std::string_view output);
 
 /// Answers a log request from the end of the output that the managers keep, for
 /// when the node cannot.
 /// @param has_ended Whether the attempt has ended, so no output follows *x*.
 /// @returns `nullopt` if *x* does not have the requested output.
-std::optional<proto::LogReply> read_kept(const proto::OutputEnd& x,
-                                         const proto::LogRequest& what,
-                                         bool has_ended);
+std::optional<proto::LogReply> read_kept_output(const proto::OutputEnd& x,
+                                                const proto::LogRequest& what,
+                                                bool has_ended);
 
 } // namespace coppice

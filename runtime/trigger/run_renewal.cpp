@@ -241,8 +241,8 @@ bool has_same_shape(const proto::TaskSpec& before, const proto::TaskSpec& now) {
 }
 
 bool may_keep_progress(proto::TaskSpec before, proto::TaskSpec now) {
-  keep_only_work(before);
-  keep_only_work(now);
+  keep_only_result_fields(before);
+  keep_only_result_fields(now);
   return google::protobuf::util::MessageDifferencer::Equals(before, now);
 }
 

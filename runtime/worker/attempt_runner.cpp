@@ -45,7 +45,7 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   if (what.reusable_from() > 0 && spec->kind() == "exec"
       && take_over(step, key, what.reusable_from()))
     return;
-  if (uploads_end_)
+  if (upload_deadline_)
     return reject(step, key, "the node is stopping");
   if (drain_ != proto::NO_DRAIN)
     return reject(step, key, "the node is drained");
@@ -125,7 +125,7 @@ void attempt_runner::reserve(worker_step& step, const std::vector<saving>& xs) {
 }
 
 void attempt_runner::fill_slots(worker_step& step) {
-  while (!queue_.empty() && !uploads_end_ && drain_ == proto::NO_DRAIN) {
+  while (!queue_.empty() && !upload_deadline_ && drain_ == proto::NO_DRAIN) {
     auto* x = find(queue_.front());
     if (!x || x->phase() != attempt_phase::queued) {
       queue_.pop_front();
@@ -173,7 +173,7 @@ slot_offer attempt_runner::offer(const worker_step& step,
     }
   auto is_behind
     = table_.finished() > max_unacknowledged_ends * options_.slots + 100;
-  if (uploads_end_ || is_behind || options_.pool->is_closed()
+  if (upload_deadline_ || is_behind || options_.pool->is_closed()
       || drain_ != proto::NO_DRAIN || step.is_disk_failing)
     out.free = 0;
   return out;
@@ -218,7 +218,7 @@ void attempt_runner::start(worker_step& step, const worker_attempt& x,
   what.spec = x.spec;
   what.is_exclusive = x.exclusive;
   if (options_.kinds_with_folder.contains(x.spec->kind()))
-    remains_.emplace(x.key, remains{what.launch_id});
+    pending_cleanups_.emplace(x.key, remains{what.launch_id});
   if (x.adoptable)
     options_.pool->count_adoptable(x.booked.size.slots);
   step.add(std::move(what));

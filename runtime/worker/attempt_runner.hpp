@@ -261,8 +261,8 @@ private:
   void take_over_success(worker_step& step, const attempt_key& from,
                          const attempt_key& key);
 
-  void move_remains(worker_step& step, const attempt_key& from,
-                    const attempt_key& to);
+  void move_cleanup_entry(worker_step& step, const attempt_key& from,
+                          const attempt_key& to);
 
   /// Drops an attempt whose lease is lost, unless its command can first be
   /// offered to the leader for a new attempt.
@@ -281,7 +281,7 @@ private:
 
   void handle(worker_step& step, worker_attempt& x, run_wrote& event);
 
-  void handle(worker_step& step, worker_attempt& x, run_used& event);
+  void handle(worker_step& step, worker_attempt& x, run_reached_peak& event);
 
   void handle(worker_step& step, worker_attempt& x, run_measured& event);
 
@@ -300,7 +300,8 @@ private:
 
   void handle(worker_step& step, worker_attempt& x, run_left_folder& event);
 
-  void handle(worker_step& step, worker_attempt& x, run_worn& event);
+  void handle(worker_step& step, worker_attempt& x,
+              run_near_memory_limit& event);
 
   void handle(worker_step& step, worker_attempt& x, run_ended& event);
 
@@ -409,7 +410,7 @@ private:
 
   /// The attempts whose folders and launcher records `release` has yet to clean
   /// up.
-  std::unordered_map<attempt_key, remains> remains_;
+  std::unordered_map<attempt_key, remains> pending_cleanups_;
 
   /// The manager's last drain orders: in general, and for adoptable commands.
   proto::DrainOrder drain_ = proto::NO_DRAIN;
@@ -432,7 +433,7 @@ private:
 
   /// Set while the node stops: the time at which uploads of checkpoints and
   /// outputs are abandoned.
-  std::optional<time_point> uploads_end_;
+  std::optional<time_point> upload_deadline_;
 };
 
 } // namespace coppice

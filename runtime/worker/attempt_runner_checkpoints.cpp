@@ -135,7 +135,7 @@ void attempt_runner::on_chunk_saved(worker_step& step, const attempt_key& key,
 
 void attempt_runner::end_upload(worker_step& step, worker_attempt& x,
                                 const result<>& outcome) {
-  table_.checkpoint_refused(x.key, outcome ? x.checkpoints.last_loss()
+  table_.checkpoint_refused(x.key, outcome ? x.checkpoints.last_save_failure()
                                            : outcome.error().message);
   if (!outcome) {
     step.write_log(log::level::warn, "cannot save a checkpoint of {}: {}",

@@ -90,7 +90,8 @@ void attempt_runner::handle(worker_step&, worker_attempt& x, run_wrote& event) {
   table_.wrote(x.key, std::move(event.output));
 }
 
-void attempt_runner::handle(worker_step&, worker_attempt& x, run_used& event) {
+void attempt_runner::handle(worker_step&, worker_attempt& x,
+                            run_reached_peak& event) {
   table_.used(x.key, event.peak_bytes);
 }
 
@@ -103,7 +104,7 @@ void attempt_runner::handle(worker_step&, worker_attempt& x,
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_unsaved& event) {
-  x.checkpoints.record_loss(event.why);
+  x.checkpoints.record_save_failure(event.why);
   table_.checkpoint_refused(x.key, event.why);
   withdraw(step, x, proto::PREEMPTED);
   withdraw(step, x, proto::TASK_REGENERATED);
@@ -128,8 +129,8 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   if (is_move(x.stop_reason()))
     x.stop.reset();
   withdraw(step, x, proto::PREEMPTED);
-  if (uploads_end_)
-    x.evictions.reschedule(proto::NODE_STOPPED, *uploads_end_);
+  if (upload_deadline_)
+    x.evictions.reschedule(proto::NODE_STOPPED, *upload_deadline_);
   free_slot_early(step, x);
 }
 
@@ -155,7 +156,7 @@ void attempt_runner::handle(worker_step&, worker_attempt& x,
 }
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
-                            run_worn& event) {
+                            run_near_memory_limit& event) {
   if (!x.may_regenerate)
     return;
   proto::RegenerationRow why;
@@ -227,7 +228,8 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
   }
   if (x.stop_reason() == proto::TASK_REGENERATED && x.regeneration)
     *end.mutable_regeneration() = *x.regeneration;
-  if (auto left = remains_.find(x.key); left != remains_.end()) {
+  if (auto left = pending_cleanups_.find(x.key);
+      left != pending_cleanups_.end()) {
     left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
     if (may_keep_folder(*x.spec, step.now - x.got_slot_at))
       left->second.spec = x.spec;
@@ -288,7 +290,7 @@ void attempt_runner::release(worker_step& step,
                              const std::vector<attempt_key>& keys) {
   worker_actions::release_attempts out;
   for (auto& key : keys) {
-    auto found = remains_.extract(key);
+    auto found = pending_cleanups_.extract(key);
     if (!found)
       continue;
     auto& x = found.mapped();

@@ -40,11 +40,11 @@ void attempt_runner::shut_down(worker_step& step) {
   // abandoned.
   auto reserve
     = std::min(options_.stop_budget / 4, std::chrono::milliseconds{1'000});
-  uploads_end_ = step.now + options_.stop_budget - reserve;
+  upload_deadline_ = step.now + options_.stop_budget - reserve;
   for (auto& [key, x] : attempts_)
     if (!is_handed_over(step, x))
       evict(step, x, proto::NODE_STOPPED,
-            shutdown_deadline(step, x, *uploads_end_));
+            shutdown_deadline(step, x, *upload_deadline_));
   stop_overdue(step);
 }
 

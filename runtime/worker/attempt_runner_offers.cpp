@@ -77,7 +77,7 @@ bool attempt_runner::take_over(worker_step& step, const attempt_key& key,
   }
   step.write_log(log::level::info, "continues the command of {} as attempt {}",
                  to_string(from), key.attempt);
-  move_remains(step, from, key);
+  move_cleanup_entry(step, from, key);
   if (x)
     take_over_command(step, *x, key);
   else
@@ -114,11 +114,12 @@ void attempt_runner::take_over_success(worker_step& step,
   table_.finish(key, std::move(end));
 }
 
-void attempt_runner::move_remains(worker_step& step, const attempt_key& from,
-                                  const attempt_key& to) {
-  if (auto entry = remains_.extract(from)) {
+void attempt_runner::move_cleanup_entry(worker_step& step,
+                                        const attempt_key& from,
+                                        const attempt_key& to) {
+  if (auto entry = pending_cleanups_.extract(from)) {
     entry.key() = to;
-    remains_.insert(std::move(entry));
+    pending_cleanups_.insert(std::move(entry));
   }
   step.add(worker_actions::renumber_run{from, to});
 }

@@ -94,10 +94,10 @@ attempt_runner::grace_of(const worker_step& step,
     return std::max(options_.term_grace,
                     milliseconds{resumes(x.spec->exec()) ? 1 : 0});
   auto asked = to_milliseconds(x.spec->timeouts().stop());
-  if (!uploads_end_ || is_handed_over(step, x))
+  if (!upload_deadline_ || is_handed_over(step, x))
     return asked;
   auto left
-    = std::chrono::duration_cast<milliseconds>(*uploads_end_ - step.now);
+    = std::chrono::duration_cast<milliseconds>(*upload_deadline_ - step.now);
   return std::min(asked, std::max(left, options_.term_grace));
 }
 
@@ -105,7 +105,7 @@ attempt_runner::grace_of(const worker_step& step,
 
 void attempt_runner::drop(worker_step& step, attempt_key key) {
   table_.refuse(key);
-  if (auto left = remains_.find(key); left != remains_.end())
+  if (auto left = pending_cleanups_.find(key); left != pending_cleanups_.end())
     left->second.has_succeeded = false;
   auto* x = find(key);
   if (!x)
@@ -140,7 +140,7 @@ void attempt_runner::check_lease(worker_step& step) {
 // -- abandoning ---------------------------------------------------------------
 
 void attempt_runner::abandon_overdue(worker_step& step) {
-  auto is_out_of_time = uploads_end_ && step.now >= *uploads_end_;
+  auto is_out_of_time = upload_deadline_ && step.now >= *upload_deadline_;
   for (auto& [key, x] : attempts_) {
     if (x.abandoned || x.dropped || is_handed_over(step, x))
       continue;
@@ -186,7 +186,7 @@ bool attempt_runner::abort(worker_step& step) {
   }
   attempts_.clear();
   worker_actions::release_attempts commands;
-  for (auto& [key, x] : std::exchange(remains_, {}))
+  for (auto& [key, x] : std::exchange(pending_cleanups_, {}))
     if (x.launch_id != 0 && !step.is_restarting)
       commands.launch_ids.push_back(x.launch_id);
   step.add(std::move(commands));

@@ -75,7 +75,7 @@ std::vector<proto::CheckpointHead> checkpoint_transfers::heads() const {
 
 void checkpoint_transfers::save(run_checkpoint x) {
   COPPICE_AUDIT(!is_downloading());
-  last_loss_.clear();
+  last_save_failure_.clear();
   if (is_uploading())
     next_ = std::move(x);
   else

@@ -66,14 +66,14 @@ public:
 
   /// Records why a checkpoint that is newer than all uploads could not be
   /// saved.
-  void record_loss(const std::string& why) {
-    last_loss_ = why;
+  void record_save_failure(const std::string& why) {
+    last_save_failure_ = why;
   }
 
   /// Returns why the newest checkpoint could not be saved; empty if it was
   /// passed to `save`.
-  const std::string& last_loss() const {
-    return last_loss_;
+  const std::string& last_save_failure() const {
+    return last_save_failure_;
   }
 
   /// Returns the next chunk to send, if one is due.
@@ -152,7 +152,7 @@ private:
   /// The checkpoint that waits for the current upload.
   std::optional<run_checkpoint> next_;
 
-  std::string last_loss_;
+  std::string last_save_failure_;
 
   /// Number of the last upload.
   uint32_t version_ = 0;

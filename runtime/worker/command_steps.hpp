@@ -330,7 +330,7 @@ private:
   time_point check_fit_at_ = time_point::max();
 
   /// Number of checkpoints that were not saved, and when one was last noted.
-  uint64_t unsaved_ = 0;
+  uint64_t unsaved_count_ = 0;
   time_point unsaved_noted_at_;
 };
 

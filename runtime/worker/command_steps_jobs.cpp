@@ -200,13 +200,13 @@ void command_steps::on_fit_checked(command_step& step,
 
 void command_steps::on_checkpoint_refused(command_step& step,
                                           const std::string& why) {
-  if (++unsaved_ > max_unsaved_notes
+  if (++unsaved_count_ > max_unsaved_notes
       && step.now - unsaved_noted_at_ < std::chrono::minutes{1})
     return;
   unsaved_noted_at_ = step.now;
   step.add(command_actions::write_note{
     "the checkpoint was not saved: " + why
-    + (unsaved_ < max_unsaved_notes ? "" : " (noted once a minute)")});
+    + (unsaved_count_ < max_unsaved_notes ? "" : " (noted once a minute)")});
 }
 
 void command_steps::report_unsaved(command_step& step, const std::string& why) {

@@ -29,7 +29,7 @@ void copy_schedule::record(time_point now, bool is_new,
   if (auto paused = std::exchange(paused_, {});
       may_lengthen_ && paused.count() > 0)
     period_ = std::max<std::chrono::milliseconds>(
-      least_period_, std::chrono::ceil<std::chrono::seconds>(100 * paused));
+      min_period_, std::chrono::ceil<std::chrono::seconds>(100 * paused));
   due_at_ = now + period_;
   has_copy_ = has_copy_ || is_new;
   failure_ = failure;

@@ -23,7 +23,7 @@ public:
   ///                     take at most 1 % of the time.
   copy_schedule(std::chrono::milliseconds period, bool has_copy,
                 bool may_lengthen = false)
-    : least_period_(period),
+    : min_period_(period),
       period_(period),
       has_copy_(has_copy),
       may_lengthen_(may_lengthen) {}
@@ -57,7 +57,7 @@ public:
   std::string describe_overdue(time_point now) const;
 
 private:
-  std::chrono::milliseconds least_period_;
+  std::chrono::milliseconds min_period_;
   std::chrono::milliseconds period_;
 
   bool has_copy_;

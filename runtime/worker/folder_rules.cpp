@@ -24,7 +24,7 @@ uint64_t hash_command(const proto::TaskSpec& spec) {
 } // namespace
 
 uint64_t work_id_of(proto::TaskSpec spec) {
-  keep_only_work(spec);
+  keep_only_result_fields(spec);
   // The exclude patterns are already reflected in the inputs.
   spec.mutable_exec()->mutable_files()->clear_excludes();
   return hash_command(spec);
@@ -74,12 +74,14 @@ bool may_keep_folder(const proto::TaskSpec& spec,
          && (!is_one_of_many || ran >= std::chrono::seconds{10});
 }
 
-bool is_of_use(const proto::FolderRecord& x, const proto::TaskFiles& files) {
+bool is_folder_reusable(const proto::FolderRecord& x,
+                        const proto::TaskFiles& files) {
   return !x.lacks_outputs()
          || !std::ranges::equal(x.outputs(), files.outputs());
 }
 
-void follow_outputs(const proto::TaskFiles& files, proto::FolderRecord& x) {
+void update_record_outputs(const proto::TaskFiles& files,
+                           proto::FolderRecord& x) {
   proto::FolderRecord added;
   for (auto& pattern : files.outputs())
     if (x.has_resumed() && std::ranges::count(x.outputs(), pattern) == 0)

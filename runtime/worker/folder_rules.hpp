@@ -43,12 +43,14 @@ bool may_keep_folder(const proto::TaskSpec& spec, std::chrono::nanoseconds ran);
 /// Returns whether an attempt with these *files* can reuse a folder. It cannot
 /// if the command failed to write an output and the outputs are unchanged: then
 /// the command must run again.
-bool is_of_use(const proto::FolderRecord& x, const proto::TaskFiles& files);
+bool is_folder_reusable(const proto::FolderRecord& x,
+                        const proto::TaskFiles& files);
 
 /// Updates the record of a folder for the outputs of the attempt that takes it
 /// over. If the command resumed from a checkpoint, a newly added output is
 /// marked as missing what was written before that.
-void follow_outputs(const proto::TaskFiles& files, proto::FolderRecord& x);
+void update_record_outputs(const proto::TaskFiles& files,
+                           proto::FolderRecord& x);
 
 struct disk_usage {
   uint64_t size_bytes = 0;

@@ -130,7 +130,7 @@ void manager_session::on_assignments(worker_step& step,
     for (auto& item : x.items())
       runner_.assign(step, item, x.can_adopt());
     if (x.has_savings())
-      runner_.reserve(step, read_savings(x.savings().items()));
+      runner_.reserve(step, read_reservations(x.savings().items()));
   }
   step.add(worker_actions::schedule_flush{});
 }

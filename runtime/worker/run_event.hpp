@@ -93,7 +93,7 @@ struct run_left_folder {
 };
 
 /// The attempt is about to run out of memory.
-struct run_worn {
+struct run_near_memory_limit {
   proto::Vital evidence;
 };
 
@@ -103,7 +103,7 @@ struct run_wrote {
 };
 
 /// The attempt's memory usage has reached a new peak.
-struct run_used {
+struct run_reached_peak {
   uint64_t peak_bytes = 0;
 };
 
@@ -124,11 +124,12 @@ struct run_ended {
 
 /// What an attempt reports to the EXECUTOR.
 struct run_event {
-  using content = std::variant<run_started, run_progressed, run_checkpoint,
-                               run_wrote, run_used, run_measured, run_unsaved,
-                               run_transfers, run_succeeded, run_may_stop,
-                               run_delays_drain, run_wrote_restart_files,
-                               run_left_folder, run_worn, run_ended>;
+  using content
+    = std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
+                   run_reached_peak, run_measured, run_unsaved, run_transfers,
+                   run_succeeded, run_may_stop, run_delays_drain,
+                   run_wrote_restart_files, run_left_folder,
+                   run_near_memory_limit, run_ended>;
 
   attempt_key key;
   content what;

@@ -16,7 +16,7 @@ namespace {
 
 constexpr auto lost_mark_name = "LOST";
 
-error file_is_gone(const std::filesystem::path& file) {
+error missing_file_error(const std::filesystem::path& file) {
   return {ec::corrupt_store, "'" + file.string() + "' is missing or empty"};
 }
 
@@ -46,7 +46,7 @@ result<group_findings> check_group(const std::filesystem::path& folder,
     return newer_format(dir, rows.value().format, tables_format);
   group_findings out{std::move(log.value()), std::move(rows.value())};
   if (had_log && !out.log.damage && out.log.file.format == 0)
-    out.log.damage = file_is_gone(out.log.file.file);
+    out.log.damage = missing_file_error(out.log.file.file);
   if (auto why = read_file(folder / lost_mark_name))
     out.log.damage = error{ec::corrupt_store, why.value()};
   auto applied = applied_in(out.tables);
@@ -55,7 +55,7 @@ result<group_findings> check_group(const std::filesystem::path& folder,
     return out;
   out.tables.broken
     = applied == 0
-        ? file_is_gone(out.tables.file)
+        ? missing_file_error(out.tables.file)
         : file_is_damaged(out.tables.file, "it ends at entry "
                                              + std::to_string(applied)
                                              + ", but the log begins after "

@@ -13,10 +13,10 @@ namespace coppice {
 namespace {
 
 /// The delay after a step is this many times the step's duration.
-constexpr auto rest_per_step = 200;
+constexpr auto delay_per_step_time = 200;
 
 /// Pause between two transactions that add checksums.
-constexpr auto conversion_rest = std::chrono::milliseconds{50};
+constexpr auto conversion_delay = std::chrono::milliseconds{50};
 
 void report_compaction(const lmdb_env& file, const result<bool>& done) {
   if (done && done.value())
@@ -28,8 +28,8 @@ void report_compaction(const lmdb_env& file, const result<bool>& done) {
 
 } // namespace
 
-scrubber::scrubber(std::chrono::milliseconds least_rest)
-  : least_rest_(least_rest),
+scrubber::scrubber(std::chrono::milliseconds min_step_delay)
+  : min_step_delay_(min_step_delay),
     thread_([this] { run(); }) {
   // nop
 }
@@ -58,7 +58,7 @@ void scrubber::check_all(uint64_t number) {
 
 void scrubber::run() {
   using clock = std::chrono::steady_clock;
-  clock::duration rest = least_rest_;
+  clock::duration rest = min_step_delay_;
   uint64_t begun = 0;
   std::unique_lock guard{lock_};
   for (;;) {
@@ -75,10 +75,10 @@ void scrubber::run() {
     if (is_asked && pass(groups))
       checked_ = begun;
     else if (step(groups))
-      rest = conversion_rest;
+      rest = conversion_delay;
     else
-      rest = std::max<clock::duration>(least_rest_,
-                                       (clock::now() - start) * rest_per_step);
+      rest = std::max<clock::duration>(
+        min_step_delay_, (clock::now() - start) * delay_per_step_time);
     guard.lock();
   }
 }

@@ -27,7 +27,7 @@ public:
   /// @param min_step_delay Minimum delay between two steps. The delay grows
   ///                       with a step's duration, so that scrubbing takes at
   ///                       most 0.5 % of the time.
-  explicit scrubber(std::chrono::milliseconds least_rest
+  explicit scrubber(std::chrono::milliseconds min_step_delay
                     = std::chrono::seconds{5});
 
   scrubber(const scrubber&) = delete;
@@ -71,7 +71,7 @@ private:
 
   bool is_whole(lmdb_env& file) const;
 
-  const std::chrono::milliseconds least_rest_;
+  const std::chrono::milliseconds min_step_delay_;
 
   std::atomic<bool> is_stopping_ = false;
 

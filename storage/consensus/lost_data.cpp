@@ -13,7 +13,7 @@ namespace coppice {
 namespace {
 
 /// The connected managers, compared with the voters in one manager's log.
-struct roll_call {
+struct manager_census {
   size_t voters = 0;
   /// Names of the managers that vote.
   std::vector<std::string> survivors;
@@ -21,9 +21,10 @@ struct roll_call {
   std::vector<std::string> emptied;
 };
 
-roll_call call_roll(const proto::ManagerHello& witness,
-                    const std::vector<proto::ManagerHello>& managers) {
-  roll_call out;
+manager_census
+classify_managers(const proto::ManagerHello& witness,
+                  const std::vector<proto::ManagerHello>& managers) {
+  manager_census out;
   auto& voters = witness.voters();
   out.voters = static_cast<size_t>(voters.size());
   for (auto& x : managers)
@@ -51,7 +52,7 @@ std::string list_managers(const std::vector<std::string>& names,
   return out;
 }
 
-std::string describe_loss(const roll_call& x) {
+std::string describe_loss(const manager_census& x) {
   auto is_one = x.emptied.size() == 1;
   return std::to_string(x.emptied.size()) + " of " + std::to_string(x.voters)
          + (is_one ? " managers has lost its" : " managers have lost their")
@@ -68,12 +69,12 @@ std::string describe_loss(const roll_call& x) {
 
 std::string explain_lost_data(std::vector<proto::ManagerHello> managers) {
   std::ranges::sort(managers, {}, &proto::ManagerHello::node);
-  std::optional<roll_call> found;
+  std::optional<manager_census> found;
   // All logs must agree, since an outdated log lists voters that were replaced.
   for (auto& witness : managers) {
     if (witness.voters().empty() && has_no_state(witness))
       continue;
-    found = call_roll(witness, managers);
+    found = classify_managers(witness, managers);
     if (found->emptied.empty() || 2 * found->emptied.size() < found->voters)
       return {};
   }

@@ -22,7 +22,7 @@ namespace coppice {
 
 namespace {
 
-struct stat facts_of_file(int fd) {
+struct stat stat_of_file(int fd) {
   struct stat out {};
   out.st_nlink = 1;
   ::fstat(fd, &out);
@@ -30,12 +30,12 @@ struct stat facts_of_file(int fd) {
 }
 
 uint64_t size_of_file(int fd) {
-  return static_cast<uint64_t>(facts_of_file(fd).st_size);
+  return static_cast<uint64_t>(stat_of_file(fd).st_size);
 }
 
 /// Removes a file when it goes out of scope.
-struct doomed_file {
-  ~doomed_file() {
+struct scoped_file_remover {
+  ~scoped_file_remover() {
     ::unlink(name.c_str());
   }
 
@@ -84,7 +84,7 @@ result<check_position> lmdb_env::check(const check_step& step) {
 
 std::optional<error> lmdb_env::deletion() const {
   auto guard = impl_->map_lock.shared();
-  if (facts_of_file(impl_->fd).st_nlink > 0)
+  if (stat_of_file(impl_->fd).st_nlink > 0)
     return std::nullopt;
   return error{ec::corrupt_store,
                "'" + impl_->file().string() + "' was deleted"};
@@ -120,7 +120,7 @@ result<bool> lmdb_env::compact() {
   });
   if (!done)
     return done.as_failure();
-  doomed_file copy{self.dir / lmdb_copy_name};
+  scoped_file_remover copy{self.dir / lmdb_copy_name};
   unique_fd fd{
     ::open(copy.name.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
   done = fd ? copy_to(fd.get())

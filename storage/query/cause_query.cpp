@@ -20,13 +20,13 @@ namespace {
 
 /// Maximum number of pieces or jobs to search when no row records which one
 /// failed first.
-constexpr size_t most_searched = 2'000;
+constexpr size_t max_searched_parts = 2'000;
 
 using found_part = std::optional<std::pair<task_id, proto::TaskRow>>;
 
 /// Returns the part that failed first or, for a job that was stopped, one that
 /// was running.
-found_part find_guilty_part(const table_view& view, const task_id& id,
+found_part find_failed_part(const table_view& view, const task_id& id,
                             const proto::TaskRow& whole) {
   auto parts = parts_of(id, whole);
   task_id first{id.product, id.binding, whole.job().first_failed()};
@@ -41,14 +41,14 @@ found_part find_guilty_part(const table_view& view, const task_id& id,
         && (has_failed(row.state()) || (was_stopped && !out)))
       out = {part, row};
     return parts.contains(part) && !has_failed(row.state())
-           && ++rows < most_searched;
+           && ++rows < max_searched_parts;
   };
   if (whole.job().flow()) {
     for_each_task(view, parts.before(), id.product, consider);
     return out;
   }
   for (auto& part : get_listed(view, task_list::failed_pieces, parts.before(),
-                               parts.last(), most_searched))
+                               parts.last(), max_searched_parts))
     if (auto row = get_task(view, part); row && !consider(part, *row))
       break;
   return out;
@@ -57,7 +57,7 @@ found_part find_guilty_part(const table_view& view, const task_id& id,
 std::optional<proto::Cause> cause_of_parts(const table_view& view,
                                            const task_id& id,
                                            const proto::TaskRow& whole) {
-  auto found = find_guilty_part(view, id, whole);
+  auto found = find_failed_part(view, id, whole);
   if (!found)
     return std::nullopt;
   auto& [part, row] = *found;

@@ -12,15 +12,16 @@ namespace coppice {
 
 namespace {
 
-constexpr int64_t alert_patience_ms = 10'000;
+constexpr int64_t alert_wait_warning_ms = 10'000;
 
 /// Maximum number of alert runs to check, and of parts to check in each.
-constexpr uint32_t most_alert_rows = 100;
+constexpr uint32_t max_alert_rows = 100;
 
 /// Returns a task in a run that has been queued since *before_ms* or earlier,
 /// and the time at which it was queued.
 std::optional<std::pair<task_id, int64_t>>
-find_held(const table_view& view, const task_id& id, int64_t before_ms) {
+find_waiting_part(const table_view& view, const task_id& id,
+                  int64_t before_ms) {
   auto row = get_task(view, id).value_or(proto::TaskRow{});
   if (row.state() == proto::WAITING && row.due_ms() == 0
       && row.changed_ms() <= before_ms)
@@ -28,8 +29,8 @@ find_held(const table_view& view, const task_id& id, int64_t before_ms) {
   if (row.state() != proto::LEASED || !row.has_job())
     return std::nullopt;
   auto parts = parts_of(id, row);
-  for (uint32_t i = 0; i < std::min(parts.count, most_alert_rows); ++i)
-    if (auto found = find_held(view, parts.at(i), before_ms))
+  for (uint32_t i = 0; i < std::min(parts.count, max_alert_rows); ++i)
+    if (auto found = find_waiting_part(view, parts.at(i), before_ms))
       return found;
   return std::nullopt;
 }
@@ -41,8 +42,9 @@ void warn_of_held_alerts(const table_view& view, const group_time& now,
   std::set<std::string> warned;
   for (auto& id :
        get_listed(view, task_list::alerts, {},
-                  {UINT32_MAX, UINT32_MAX, UINT64_MAX}, most_alert_rows)) {
-    auto held = find_held(view, id, now.state_ms - alert_patience_ms);
+                  {UINT32_MAX, UINT32_MAX, UINT64_MAX}, max_alert_rows)) {
+    auto held
+      = find_waiting_part(view, id, now.state_ms - alert_wait_warning_ms);
     auto spec = held ? spec_reader{}.read(view, id) : std::nullopt;
     if (!spec || !warned.insert(spec->flow().trigger()).second)
       continue;

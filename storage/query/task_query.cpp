@@ -141,7 +141,7 @@ void add_latest(const table_view& view, const task_id& id,
 /// Adds what the pieces of a distributed job have used.
 void add_usage(const table_view& view, const task_id& id,
                const proto::TaskRow& row, proto::Pieces& out) {
-  constexpr uint64_t most_samples = 500;
+  constexpr uint64_t max_usage_samples = 500;
   if (!row.job().has_largest())
     return;
   *out.mutable_largest() = row.job().largest();
@@ -150,7 +150,7 @@ void add_usage(const table_view& view, const task_id& id,
   // be the majority.
   auto reached = std::max<uint64_t>(
     begun - std::min<uint64_t>(begun, row.job().waiting()), 1);
-  auto samples = std::min(reached, most_samples);
+  auto samples = std::min(reached, max_usage_samples);
   std::vector<uint64_t> peaks;
   std::vector<uint64_t> times;
   for (uint64_t i = 0; i < samples; ++i) {

@@ -18,12 +18,12 @@ namespace {
 /// Returns the row key for an event key. A key that is too long for LMDB is
 /// truncated, and its hash is appended.
 std::string stored_event_key(std::string_view key) {
-  constexpr size_t longest_plain = 400;
-  if (key.size() <= longest_plain)
+  constexpr size_t max_plain_key_bytes = 400;
+  if (key.size() <= max_plain_key_bytes)
     return std::string{key};
   sha256 hash;
   hash.update(key);
-  return std::string{key.substr(0, longest_plain)} + hash.finish();
+  return std::string{key.substr(0, max_plain_key_bytes)} + hash.finish();
 }
 
 } // namespace

@@ -23,7 +23,7 @@ constexpr char by_id_mark = 'i';
 
 /// Maximum number of tasks that `index_failed` reads. It affects what replicas
 /// store, so it must never change.
-constexpr size_t most_indexed = 1'000'000;
+constexpr size_t max_indexed_failures = 1'000'000;
 
 /// Reverses the order of keys, since cursors only go forward.
 std::string inverted(std::string_view x) {
@@ -80,7 +80,7 @@ void index_failed(table_view& view) {
   auto collect = [&](const task_id& id, const proto::TaskRow& row) {
     if (row.parent() == 0 && has_failed(row.state()))
       found.push_back({row.changed_ms() + row.changed_shift_ms(), id});
-    return ++rows < most_indexed;
+    return ++rows < max_indexed_failures;
   };
   constexpr auto top = std::numeric_limits<uint32_t>::max();
   constexpr task_id last{top, top, std::numeric_limits<uint64_t>::max()};
@@ -88,8 +88,8 @@ void index_failed(table_view& view) {
   // introduced.
   if (!get_listed(view, task_list::unlisted, {}, last, 1).empty())
     for_each_task(view, {}, 0, collect);
-  for (auto& id :
-       get_listed(view, task_list::unsuccessful, {}, last, most_indexed))
+  for (auto& id : get_listed(view, task_list::unsuccessful, {}, last,
+                             max_indexed_failures))
     if (auto row = get_task(view, id))
       collect(id, *row);
   for (auto& x : found)

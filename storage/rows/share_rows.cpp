@@ -52,9 +52,9 @@ limits_by_product get_product_limits(const table_view& view) {
   auto services = get_services(view);
   for (auto& row : get_products(view))
     if (row.has_limits())
-      out.emplace(
-        row.number(),
-        minus_services(row.limits(), room_of_services(services, row.name())));
+      out.emplace(row.number(),
+                  minus_services(row.limits(),
+                                 resources_of_services(services, row.name())));
   return out;
 }
 

@@ -30,15 +30,15 @@ constexpr int64_t hour_ms = 3'600'000;
 constexpr uint32_t hours_kept = 24;
 
 /// Maximum number of tasks counted in one queue, or counted as sleeping.
-constexpr size_t most_counted = 10'000;
+constexpr size_t max_counted_tasks = 10'000;
 
 /// Maximum number of ids in `CountsReply.Item.first`.
-constexpr int most_first = 10;
+constexpr int max_first_ids = 10;
 
 /// Number of tasks per queue and priority that are read to find the oldest.
 /// Queues are ordered by id, so only requeued tasks can be ahead of one that
 /// has waited longer.
-constexpr size_t most_aged = 32;
+constexpr size_t oldest_task_samples = 32;
 
 /// The hour under which the totals are stored.
 constexpr uint32_t totals_hour = 0;
@@ -176,8 +176,8 @@ void count_queue(const table_view& view, const queue_name& name,
   // A distributed job with unqueued pieces has more than this many in the
   // queue, so sampling at this stride finds it.
   constexpr size_t stride = 100;
-  auto queued = get_queued(view, name, most_counted + 1);
-  auto n = std::min(queued.size(), most_counted);
+  auto queued = get_queued(view, name, max_counted_tasks + 1);
+  auto n = std::min(queued.size(), max_counted_tasks);
   std::set<task_id> jobs;
   for (size_t i = 0; i < queued.size(); i += stride) {
     auto& id = queued[i].id;
@@ -189,23 +189,23 @@ void count_queue(const table_view& view, const queue_name& name,
         && !whole->job().closed())
       n += whole->job().pieces() - whole->job().begun();
   }
-  if (out.first_size() < most_first && !queued.empty())
+  if (out.first_size() < max_first_ids && !queued.empty())
     out.add_first(to_string(queued[0].id));
   out.set_waiting(out.waiting() + n);
   if (auto row = get_class(view, name.task_class))
     needs.add(*row, n);
-  out.set_more_wait(out.more_wait() || queued.size() > most_counted);
+  out.set_more_wait(out.more_wait() || queued.size() > max_counted_tasks);
 }
 
 /// Returns the state time since which the oldest task of a queue has waited.
 int64_t oldest_in(const table_view& view, const queue_name& name) {
   auto oldest = std::numeric_limits<int64_t>::max();
   for (std::optional<queued_task> after;;) {
-    auto first = get_queued(view, name, most_aged, after);
+    auto first = get_queued(view, name, oldest_task_samples, after);
     for (auto& x : first)
       if (auto row = get_task(view, x.id))
         oldest = std::min(oldest, row->changed_ms());
-    if (first.size() < most_aged)
+    if (first.size() < oldest_task_samples)
       return oldest;
     // Continue with the next priority.
     after = first.front();
@@ -300,7 +300,7 @@ proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
     return true;
   });
   all.write(out);
-  out.set_sleeping(count_rows(view, table::due, {}, most_counted));
+  out.set_sleeping(count_rows(view, table::due, {}, max_counted_tasks));
   return out;
 }
 
@@ -367,7 +367,7 @@ void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
     i->set_waiting(i->waiting() + x.waiting());
     i->set_more_wait(i->more_wait() || x.more_wait());
     for (auto& id : x.first())
-      if (i->first_size() < most_first)
+      if (i->first_size() < max_first_ids)
         i->add_first(id);
     i->set_succeeded(i->succeeded() + x.succeeded());
     i->set_failed(i->failed() + x.failed());

@@ -26,7 +26,7 @@ constexpr int64_t backup_hold_ms = 60'000;
 constexpr auto recent_marks = 8;
 
 /// With at least this much free space, the next batch of an upload always fits.
-constexpr uint64_t little_room_bytes = uint64_t{64} << 20;
+constexpr uint64_t low_space_bytes = uint64_t{64} << 20;
 
 /// Adds an object to the totals and lists, or removes it if *sign* is -1.
 void count_object(table_view& view, proto::FilesHead& head,
@@ -77,7 +77,7 @@ public:
       }
     auto left = room();
     out.set_free_bytes(left.free_bytes());
-    if (out.free_bytes() < little_room_bytes) {
+    if (out.free_bytes() < low_space_bytes) {
       out.set_why_full(left.why_full());
       out.set_free_bytes(out.free_bytes() + repairs);
     }
@@ -136,7 +136,7 @@ private:
     return row;
   }
 
-  store_room room() const {
+  store_quota room() const {
     return {command_, head_.own_bytes(),
             get_file_usage(ctx_.view, command_.uploader().product())};
   }

@@ -18,7 +18,7 @@ void grow_memory(context ctx, const task_id& id, proto::TaskRow& row) {
     return;
   auto& limits = spec->exec().limits();
   auto limit = limits.memory_max_bytes() > 0 ? limits.memory_max_bytes()
-                                             : most_ram_bytes;
+                                             : max_task_ram_bytes;
   auto next = static_cast<double>(row.memory_bytes()) * limits.memory_growth();
   row.set_memory_bytes(
     next < static_cast<double>(limit)

@@ -82,14 +82,14 @@ bool is_same_spec(const proto::ServiceSpec& x, const proto::ServiceSpec& y) {
 void revise(proto::ServiceRow& row, const proto::ServiceSpec& spec) {
   auto good = last_good(row);
   auto before = row.revision();
-  auto continues = runs_alike(row.spec(), spec);
+  auto continues = can_keep_instances(row.spec(), spec);
   *row.mutable_spec() = spec;
   count_revision(row);
   if (continues) {
     carry_over(row, before);
     if (!row.has_deploy())
       *row.mutable_previous() = std::move(*good);
-  } else if (good && runs_alike(good->spec(), spec)) {
+  } else if (good && can_keep_instances(good->spec(), spec)) {
     carry_over(row, good->revision());
     end_deploy(row);
   } else {

@@ -96,9 +96,9 @@ struct fixture : memory_cluster {
   temp_folder folder;
   fs::path work = folder.path() / "attempt/work";
   fs::path out = folder.path() / "out";
-  attempt_place at{
+  attempt_context at{
     {machine::key(shard.leased_task()), 1}, work.parent_path(), work, {}};
-  command_holder no_pause = [](bool) {};
+  command_freezer no_pause = [](bool) {};
   attempt_folder from{"1.1.1"};
   file_access node_access;
   /// Number of folder requests that succeed before the node is unreachable.
@@ -122,7 +122,8 @@ CAF_TEST(an output that is missing or too large costs no other) {
   CAF_CHECK(stored_outputs() == "a z ");
   auto both = store_all({".", "typo"}).error();
   CAF_CHECK(is_missing_output(both) && is_beyond_limits(both));
-  CAF_CHECK(leaves_unstored(both) && !leaves_unstored(missing.error()));
+  CAF_CHECK(left_outputs_unstored(both)
+            && !left_outputs_unstored(missing.error()));
 }
 
 CAF_TEST(links into the folder work wherever it is placed) {

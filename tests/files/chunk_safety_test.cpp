@@ -195,7 +195,7 @@ CAF_TEST(the simulation loses files without the gate) {
   auto is_lost = false;
   for (uint32_t seed = 1; seed <= 20 && !is_lost; ++seed) {
     chunk_world world{seed};
-    world.has_gate = false;
+    world.has_chunk_gate = false;
     is_lost = !world.run(300);
   }
   CAF_CHECK(is_lost);

@@ -56,7 +56,7 @@ CAF_TEST(a failure is repeated only for a higher attempt or a new request) {
   x.attempt = 2;
   CAF_CHECK(!shelf.obtain(x) && !shelf.obtain(x) && builds == 2);
   outcome = ok();
-  x.is_asked_since = [](int64_t) { return true; };
+  x.is_requested_since = [](int64_t) { return true; };
   CAF_CHECK(shelf.obtain(x));
 }
 

@@ -160,7 +160,7 @@ CAF_TEST(only a success hands its folder on and only within its product) {
   end(work);
   CAF_CHECK(!is_it(begin(tree, 2)));
   work = begin(tree);
-  CAF_CHECK_EQUAL(is_it(work), shows_all_writes(top));
+  CAF_CHECK_EQUAL(is_it(work), ctime_tracks_all_writes(top));
   disk->spares.take_back(work, true);
   CAF_CHECK(fs::exists(work / "one") && !is_it(begin(tree)));
 }

@@ -58,10 +58,10 @@ struct large_fixture : simulated_managers {
   }
 
   /// Fetches these input trees for a new attempt, and returns its folders.
-  result<attempt_place> start_with(const std::string& readonly,
-                                   const std::string& ordinary = "") {
+  result<attempt_context> start_with(const std::string& readonly,
+                                     const std::string& ordinary = "") {
     auto dir = top / ("attempt-" + std::to_string(++attempts));
-    attempt_place out{at.key, dir, dir / "work", {}, 0, {}, top / "inputs"};
+    attempt_context out{at.key, dir, dir / "work", {}, 0, {}, top / "inputs"};
     proto::TaskSpec spec;
     for (auto& tree : {readonly, ordinary})
       if (!tree.empty()) {
@@ -71,7 +71,7 @@ struct large_fixture : simulated_managers {
         input.set_is_readonly(tree == readonly);
       }
     auto done = fetch_inputs(how, out, spec);
-    return done ? result<attempt_place>{out} : done.error();
+    return done ? result<attempt_context>{out} : done.error();
   }
 
   /// Returns whether an unreferenced tree survives two garbage collections that
@@ -87,7 +87,7 @@ struct large_fixture : simulated_managers {
   fs::path top = folder.path();
   fs::path work = top / "attempt/work";
   proto::TaskRef task = shard.leased_task();
-  attempt_place at{{machine::key(task), 1}, work.parent_path(), work, {}};
+  attempt_context at{{machine::key(task), 1}, work.parent_path(), work, {}};
   file_access how = worker_access();
   int attempts = 0;
 };
@@ -259,10 +259,11 @@ CAF_TEST(tasks share one copy of a read - only input) {
   CAF_CHECK(fs::status(file).permissions() == fs::perms{0444});
   CAF_CHECK(check_readonly_inputs(first));
   auto scan
-    = unwrap(scan_files({{first.working_folder, ""}}, rules_for(first)));
+    = unwrap(scan_files({{first.working_folder, ""}}, scan_rules_for(first)));
   CAF_CHECK(scan.files.empty());
   fs::copy_symlink(first.working_folder / "data", first.working_folder / "own");
-  scan = unwrap(scan_files({{first.working_folder, ""}}, rules_for(first)));
+  scan
+    = unwrap(scan_files({{first.working_folder, ""}}, scan_rules_for(first)));
   CAF_CHECK(scan.files.size() == 1 && scan.warnings.size() == 1);
   CAF_MESSAGE("a change fails those who have used it, and no later task");
   // Sleep longer than the resolution of file timestamps.

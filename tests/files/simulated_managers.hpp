@@ -91,7 +91,7 @@ public:
       if (x.chunks && id != leader)
         group_membership.connected.push_back(id);
     group_membership.match = [](uint64_t) { return uint64_t{0}; };
-    if (has_gate)
+    if (has_chunk_gate)
       group_membership.has_data = [this](auto& after, uint64_t newcomer) {
         auto head
           = files_group.read([](auto& view) { return get_files_head(view); });
@@ -131,7 +131,7 @@ public:
   std::vector<uint32_t> removed;
   uint64_t leader = 0;
   /// Whether membership changes wait for the `chunk_gate`.
-  bool has_gate = true;
+  bool has_chunk_gate = true;
 
   /// Chance in percent that a request to another manager is lost.
   uint32_t loss = 0;

@@ -18,7 +18,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   std::ignore = rules.judge("a/b/a/a/c.log", false);
   rules.add("!c.*");
   require(rules.judge("a/c.log", true) == false, "the last rule wins");
-  auto warning = doubt_indentation(text);
+  auto warning = indentation_warning(text);
   require(warning.empty() || is_one_line(warning), "a warning is one line");
   require(!parse_image_name(text) || text.find_first_of(" ?#%\\") == text.npos,
           "a name cannot change a URL");

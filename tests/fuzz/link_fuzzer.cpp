@@ -13,7 +13,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   for (std::string_view rest{reinterpret_cast<const char*>(data), size};
        rest.size() >= link.wanted(); now += std::chrono::milliseconds{30}) {
     // Send bulk data, so that receipts in the input have slices to acknowledge.
-    std::vector<char> out(bulk_lanes::least_bulk);
+    std::vector<char> out(bulk_lanes::min_bulk_bytes);
     link.send(out, 0, now);
     auto bytes = rest.substr(0, link.wanted());
     rest.remove_prefix(bytes.size());

@@ -22,7 +22,7 @@ void try_script(const std::string& text) {
   submitter who;
   who.folder = "/home";
   who.find_tasks = [](auto&) { return words{"1.1.1"}; };
-  who.find_namesakes = who.find_tasks;
+  who.find_same_name_jobs = who.find_tasks;
   auto job = options
                ? translate_job(options.value(), {"job", text, {}}, who, {})
                : options.error();

@@ -19,9 +19,10 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   static const auto manager = tls::found_cluster("a", {}, when).value();
   google::protobuf::SetLogHandler(nullptr);
   auto text = as_text(data, size);
-  if (auto x = tls::parse_word(text))
-    require(tls::parse_word(tls::to_word(x.value())).has_value(),
-            "an invitation can be written again");
+  if (auto x = tls::parse_invitation(text))
+    require(
+      tls::parse_invitation(tls::encode_invitation(x.value())).has_value(),
+      "an invitation can be written again");
   auto holder = identity_in(text);
   require(holder.name().empty() || to_uri(holder) == text,
           "an identity has one spelling");

@@ -231,10 +231,10 @@ CAF_TEST(the last try is saved for another node) {
   CAF_CHECK(has(task(id).node_wait(), "failed only on n1"));
   auto rule = aut.row(id).node_rule();
   CAF_CHECK_EQUAL(rule.until_ms(), aut.now_ms + 900'000);
-  CAF_CHECK(!is_due_to_lift(rule, {true, true, 0}, aut.now_ms));
-  CAF_CHECK(is_due_to_lift(rule, {true, true, 0}, rule.until_ms()));
-  CAF_CHECK(is_due_to_lift(rule, {false, true, 0}, aut.now_ms));
-  CAF_CHECK(is_due_to_lift(rule, {true, true, aut.now_ms}, aut.now_ms));
+  CAF_CHECK(!should_lift_rule(rule, {true, true, 0}, aut.now_ms));
+  CAF_CHECK(should_lift_rule(rule, {true, true, 0}, rule.until_ms()));
+  CAF_CHECK(should_lift_rule(rule, {false, true, 0}, aut.now_ms));
+  CAF_CHECK(should_lift_rule(rule, {true, true, aut.now_ms}, aut.now_ms));
 }
 
 CAF_TEST(the wait for another node leaves time for the last try) {

@@ -33,7 +33,7 @@ struct fixture : test::tls_fixture {
     x.on_node = [this](tls::link y) { admitted.push_back(std::move(y)); };
     x.on_client
       = [keep = x.on_node](tls::link y, auto&) { keep(std::move(y)); };
-    x.most_guests = 4;
+    x.max_unauthenticated = 4;
     lobby.reset();
     lobby = std::move(tls::lobby::open(std::move(x)).value());
   }
@@ -89,7 +89,7 @@ CAF_TEST(each kind of credential gets to its own protocol only) {
   CAF_CHECK(fails_with(dial(worker, "h2"), "another protocol"));
   for (auto protocol : {tls::node_protocol, tls::client_protocol})
     CAF_CHECK(
-      fails_with(dial(tls::stranger_context(), protocol), "no credential"));
+      fails_with(dial(tls::unverified_context(), protocol), "no credential"));
   lobby.reset();
   CAF_CHECK(admitted.size() == 2u);
 }

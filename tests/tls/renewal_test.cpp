@@ -89,7 +89,8 @@ CAF_TEST(an invitation is good once and for an hour) {
   invitation_book book{folder.path() / "invitations"};
   auto made = book.invite(manager, client.holder(), {}, now).value();
   proto::JoinRequest x;
-  x.set_invitation(parse_word(to_word(made)).value().SerializeAsString());
+  x.set_invitation(
+    parse_invitation(encode_invitation(made)).value().SerializeAsString());
   x.set_public_key(public_pem(make_key()));
   CAF_CHECK(fails_with(book.redeem(manager, x, {}, after(2)), "expired"));
   CAF_CHECK(fails_with(book.redeem(manager, x, revoking("ann", now), after(0)),
@@ -111,12 +112,12 @@ CAF_TEST(an invitation after a revocation is valid whatever the clocks say) {
 }
 
 CAF_TEST(no word that is cut is taken for an invitation) {
-  auto word = to_word(invitation_book{folder.path()}
-                        .invite(manager, worker.holder(), {}, now)
-                        .value());
+  auto word = encode_invitation(invitation_book{folder.path()}
+                                  .invite(manager, worker.holder(), {}, now)
+                                  .value());
   for (size_t n = 0; n < word.size(); ++n)
-    CAF_CHECK(!parse_word(word.substr(0, n)));
-  CAF_CHECK(parse_word(word.substr(0, 40) + "\r\n " + word.substr(40)));
+    CAF_CHECK(!parse_invitation(word.substr(0, n)));
+  CAF_CHECK(parse_invitation(word.substr(0, 40) + "\r\n " + word.substr(40)));
 }
 
 CAF_TEST(each manager of the cluster can follow a new CA and no other) {

@@ -100,7 +100,7 @@ attach_host_state::on_session_request(session_request& x) {
   answer_reader(session);
   session.answer_at
     = session.heard_at
-      + std::min(std::chrono::milliseconds{what.wait_ms()}, longest_frame_wait);
+      + std::min(std::chrono::milliseconds{what.wait_ms()}, max_frame_wait);
   return session.reader.emplace(self->make_response_promise<proto::Reply>());
 }
 

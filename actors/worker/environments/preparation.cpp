@@ -39,7 +39,7 @@ bool was_task_requested_since(const file_access& how, std::string id,
   while (true) {
     proto::Request request;
     request.mutable_get()->add_ids(id);
-    auto reply = ask_one(how, std::move(request));
+    auto reply = send_one_request(how, std::move(request));
     if (!reply || reply.value().get().items().empty())
       return true;
     auto& task = reply.value().get().items(0).task();
@@ -349,8 +349,8 @@ private:
 
 void preparation::serve(const attempt_key& key, const file_access& how) {
   order.attempt = key.attempt;
-  order.is_asked_since = std::bind_front(was_task_requested_since,
-                                         std::cref(how), to_string(key.task));
+  order.is_requested_since = std::bind_front(
+    was_task_requested_since, std::cref(how), to_string(key.task));
   settle = [&how, key, image = what.image()](
              const std::string& digest) -> result<std::string> {
     proto::Request request;
@@ -359,7 +359,7 @@ void preparation::serve(const attempt_key& key, const file_access& how) {
     x.set_attempt(key.attempt);
     x.set_image(image);
     x.set_digest(digest);
-    auto reply = ask_one(how, std::move(request));
+    auto reply = send_one_request(how, std::move(request));
     if (!reply)
       return reply.error();
     return reply.value().store_files().digest();

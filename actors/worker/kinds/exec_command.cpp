@@ -113,7 +113,7 @@ proto::StartCommand command_for(const run_start& start,
   add_variable(x, attempt_folder_variable, start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
   if (start.devices)
-    show_gpus(*start.devices, settings.has_amd_gpus, x);
+    set_visible_gpus(*start.devices, settings.has_amd_gpus, x);
   x.set_working_folder(working_folder_of(start).string());
   x.set_standard_input(exec.stdin());
   x.set_log_file(start.log_file.string());

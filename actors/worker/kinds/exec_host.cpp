@@ -105,7 +105,7 @@ void exec_host_state::on_start(start_exec& what) {
   auto id = what.start.launch_id;
   attempts.try_emplace(id, std::move(what), options);
   handle(id, [&](exec_attempt& x) {
-    look_by(x.look_at = step.now + min_output_check_interval);
+    schedule_tick_by(x.look_at = step.now + min_output_check_interval);
     x.steps.on_start(step);
     if (!x.start.is_adopted || !x.start.note)
       return;
@@ -126,7 +126,7 @@ void exec_host_state::on_event(exec_attempt& x, proto::LaunchEvent& event) {
   else if (event.has_not_started())
     fail_start(x, end_of_command(event.not_started()));
   else if (event.has_news())
-    add_news(x, *event.mutable_news());
+    apply_command_update(x, *event.mutable_news());
   else if (event.has_exited())
     exited(x, event.exited());
 }
@@ -169,7 +169,7 @@ void exec_host_state::on_tick() {
       }
       x.steps.on_tick(step);
       if (x.resume)
-        show_trouble(x);
+        update_transfer_warning(x);
     }
     first = std::min(first, x.look_at);
     perform_actions(x);
@@ -180,7 +180,7 @@ void exec_host_state::on_tick() {
     first = std::min<time_point>(first, now + 1s);
   if (!attempts.empty())
     first = std::min(first, measure_at);
-  look_by(std::max(first, now + min_output_check_interval));
+  schedule_tick_by(std::max(first, now + min_output_check_interval));
 }
 
 // -- parts of the handlers ----------------------------------------------------
@@ -196,15 +196,16 @@ void exec_host_state::started(exec_attempt& x,
   begin_usage(x);
   x.steps.on_started(step, how.at_ms());
   if (how.peak_bytes() > 0)
-    step.emit(run_used{how.peak_bytes()});
-  if (!is_policed(x))
+    step.emit(run_reached_peak{how.peak_bytes()});
+  if (!needs_frequent_measuring(x))
     return;
-  measure_at = std::min(measure_at, measured_at + policing_pause);
-  look_by(
+  measure_at = std::min(measure_at, measured_at + frequent_measuring_interval);
+  schedule_tick_by(
     std::max(measure_at, self->clock().now() + min_output_check_interval));
 }
 
-void exec_host_state::add_news(exec_attempt& x, proto::CommandNews& news) {
+void exec_host_state::apply_command_update(exec_attempt& x,
+                                           proto::CommandNews& news) {
   if (!news.complaint().empty())
     note_in_log(x, "a line on the progress descriptor is invalid: "
                      + news.complaint());
@@ -237,7 +238,7 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
                   was_killed && count_oom_kills_within(0s) > x.oom_kills);
 }
 
-void exec_host_state::look_by(time_point at) {
+void exec_host_state::schedule_tick_by(time_point at) {
   if (at >= next_tick)
     return;
   next_tick = at;
@@ -290,8 +291,8 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
     [st](checkpoint_read& x) {
       st->handle(x.id, [&](auto& y) { st->on_checkpoint_read(y, x); });
     },
-    [st](const transfer_news& x) {
-      st->handle(x.id, [&](auto& y) { st->on_transfer_news(y, x); });
+    [st](const transfer_update& x) {
+      st->handle(x.id, [&](auto& y) { st->on_transfer_update(y, x); });
     },
     [st](transfer_done& x) {
       st->handle(x.id, [&](auto& y) { st->on_transfer_done(y, x); });

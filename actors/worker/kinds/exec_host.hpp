@@ -96,12 +96,12 @@ struct memory_read {
 };
 
 /// A status update from the thread of a running transfer.
-struct transfer_news {
+struct transfer_update {
   uint64_t id = 0;
   /// The progress of the transfer, or the reason why it waits.
   std::string text;
   /// The text is an error, after which the transfer will be retried.
-  bool is_trouble = false;
+  bool is_blocked_by_error = false;
   /// The text is shown as it is, without a prefix such as "fetching its files".
   bool is_stage = false;
 
@@ -130,11 +130,11 @@ struct transfer_done {
   /// one.
   std::filesystem::path environment{};
   /// Whether *failure* comes from preparing the environment.
-  bool lacks_environment = false;
+  bool is_environment_failure = false;
 };
 
 /// Sent by the thread that copies restart files, to pause or resume the
-/// command. See `command_holder`.
+/// command. See `command_freezer`.
 struct hold_command {
   uint64_t id = 0;
   bool is_held = false;
@@ -149,14 +149,14 @@ struct fit_checked {
 
 /// Warnings about blocked transfers and overdue copies of restart files, by
 /// launch id.
-using transfer_troubles = guarded<std::map<uint64_t, std::string>>;
+using transfer_warnings = guarded<std::map<uint64_t, std::string>>;
 
 /// The EXEC_HOST of a node, which supervises all attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
   caf::reacts_to<start_exec>, caf::reacts_to<stop_command>,
   caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
   caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
-  caf::reacts_to<transfer_news>, caf::reacts_to<transfer_done>,
+  caf::reacts_to<transfer_update>, caf::reacts_to<transfer_done>,
   caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
   caf::reacts_to<files_polled>, caf::reacts_to<renumber_command>,
   caf::replies_to<inspect_command>::with<proto::Reply>,
@@ -193,8 +193,8 @@ struct exec_host_options {
   std::shared_ptr<environment_shelf> environments{};
   /// See `command_phase::exit_held`.
   bool holds_exits = false;
-  std::shared_ptr<transfer_troubles> troubles
-    = std::make_shared<transfer_troubles>();
+  std::shared_ptr<transfer_warnings> troubles
+    = std::make_shared<transfer_warnings>();
   std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
 };
 
@@ -282,7 +282,7 @@ struct exec_attempt {
   /// Set to cancel the current transfer.
   cancel_flag cancel;
   /// Why the current transfer is blocked; empty if it is not.
-  std::string held_up;
+  std::string blocked_reason;
 };
 
 /// Adds a note to the output of a command.
@@ -368,7 +368,7 @@ struct exec_host_state {
   /// Returns whether *x* must be measured often: either only these measurements
   /// enforce its memory limit, or it uses over half of the limit and may soon
   /// need a regeneration.
-  static bool is_policed(const exec_attempt& x);
+  static bool needs_frequent_measuring(const exec_attempt& x);
 
   // -- usage and sessions (exec_host_usage.cpp) -------------------------------
 
@@ -381,14 +381,14 @@ struct exec_host_state {
   void record_usage(const std::map<uint64_t, uint64_t>& cpu_ms);
 
   /// Starts nvidia-smi, if that is due.
-  void ask_for_gpu_report();
+  void start_gpu_report();
 
   void on_gpu_event(const proto::LaunchEvent& x);
 
   // -- files (exec_host_files.cpp) --------------------------------------------
 
   using transfer_work = std::function<result<>(
-    const file_access&, const attempt_place&, transfer_done&)>;
+    const file_access&, const attempt_context&, transfer_done&)>;
 
   /// Returns the work of a job that moves files.
   transfer_work work_of(exec_attempt& x, command_job job);
@@ -401,12 +401,12 @@ struct exec_host_state {
   /// Returns the handle with which a thread accesses the file store.
   file_access access_for(cancel_flag cancel, bool may_batch = false);
 
-  attempt_place place_of(const exec_attempt& x) const;
+  attempt_context place_of(const exec_attempt& x) const;
 
   /// Sets or clears the warning about the transfers of *x* in `coppice status`.
-  void show_trouble(const exec_attempt& x);
+  void update_transfer_warning(const exec_attempt& x);
 
-  void on_transfer_news(exec_attempt& x, const transfer_news& update);
+  void on_transfer_update(exec_attempt& x, const transfer_update& update);
 
   void on_transfer_done(exec_attempt& x, transfer_done& done);
 
@@ -438,12 +438,12 @@ struct exec_host_state {
 
   void started(exec_attempt& x, const proto::CommandStarted& how);
 
-  void add_news(exec_attempt& x, proto::CommandNews& news);
+  void apply_command_update(exec_attempt& x, proto::CommandNews& news);
 
   void exited(exec_attempt& x, const proto::CommandExited& how);
 
   /// Makes sure that `on_tick` is called no later than *at*.
-  void look_by(time_point at);
+  void schedule_tick_by(time_point at);
 
   /// Returns the number of OOM kills on this machine, as read within *age*.
   uint64_t count_oom_kills_within(std::chrono::seconds age);
@@ -490,7 +490,7 @@ struct exec_host_state {
 
   /// Interval between measurements while `needs_frequent_measuring` is true for
   /// any command.
-  time_point::duration policing_pause{0};
+  time_point::duration frequent_measuring_interval{0};
 
   uint64_t oom_kills = 0;
 
@@ -518,7 +518,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::want_checkpoint)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_refused)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::memory_read)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_news)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_update)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_done)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::hold_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::fit_checked)

@@ -149,7 +149,7 @@ void exec_host_state::perform(exec_attempt& x,
 
 void exec_host_state::perform(exec_attempt& x,
                               command_actions::set_timer& what) {
-  look_by(x.look_at = what.at);
+  schedule_tick_by(x.look_at = what.at);
 }
 
 // -- jobs ---------------------------------------------------------------------
@@ -222,7 +222,7 @@ void exec_host_state::clean_up(exec_attempt& x,
   if (attempts.size() == 1)
     *options.used_centicpus = 0;
   if (x.resume)
-    show_trouble(x);
+    update_transfer_warning(x);
   if (!options.room)
     return;
   options.room->release(x.start.folder);

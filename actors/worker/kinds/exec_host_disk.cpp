@@ -67,7 +67,7 @@ void exec_host_state::check_disk_space(const exec_attempt& x,
   end.set_is_disk_full(true);
   suspect_folder = std::move(folder);
   if (!probe_disk())
-    look_by(self->clock().now() + std::chrono::seconds{1});
+    schedule_tick_by(self->clock().now() + std::chrono::seconds{1});
 }
 
 void exec_host_state::fail_start(exec_attempt& x,
@@ -76,7 +76,7 @@ void exec_host_state::fail_start(exec_attempt& x,
     suspect_folder = x.start.folder.parent_path().parent_path();
     if (auto written = probe_disk(); !written) {
       end = refused_by_node("its disk fails: " + written.error().message);
-      look_by(self->clock().now() + std::chrono::seconds{1});
+      schedule_tick_by(self->clock().now() + std::chrono::seconds{1});
     }
   }
   x.steps.on_not_started(step, std::move(end));

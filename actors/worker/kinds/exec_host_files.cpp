@@ -51,22 +51,23 @@ const char* describe_transfer(transfer_kind x) {
 /// The thread of a transfer.
 void run_transfer(const caf::actor_addr& host, uint64_t id,
                   transfer_retries retries, file_access how,
-                  const attempt_place& at,
+                  const attempt_context& at,
                   const exec_host_state::transfer_work& work) {
   transfer_meter meter;
   how.on_progress = [&](uint64_t done, uint64_t all) {
     retries.progress(done);
     if (auto text = meter.advance(done, all, transfer_clock::now()); done > 0)
-      send_if_alive(host, transfer_news{id, std::move(text)});
+      send_if_alive(host, transfer_update{id, std::move(text)});
   };
   how.on_stage = [&](auto& text) {
-    send_if_alive(host, transfer_news{id, text, false, true});
+    send_if_alive(host, transfer_update{id, text, false, true});
   };
   transfer_done out{id};
   auto show_failure = [&] {
-    send_if_alive(
-      host, transfer_news{id, out.failure->message, true, out.lacks_environment,
-                          out.failure->code == ec::storage_failure});
+    send_if_alive(host,
+                  transfer_update{id, out.failure->message, true,
+                                  out.is_environment_failure,
+                                  out.failure->code == ec::storage_failure});
   };
   do {
     auto done = work(how, at, out);
@@ -80,7 +81,7 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
 /// Checks the read-only inputs, and stores the outputs. A marker file is in the
 /// folder while any output is missing from the store.
 result<>
-store_outputs_with_marker(const file_access& how, const attempt_place& at,
+store_outputs_with_marker(const file_access& how, const attempt_context& at,
                           const proto::TaskFiles& files,
                           proto::FolderRecord record, transfer_done& out) {
   if (auto okay = check_readonly_inputs(at); !okay || files.outputs().empty())
@@ -96,7 +97,7 @@ store_outputs_with_marker(const file_access& how, const attempt_place& at,
   // Ignore a failure: on a full disk, the upload matters more than the marker.
   std::ignore = write_small_file(mark, note.SerializeAsString());
   auto done = store_outputs(how, at, files, out.notes);
-  if (std::error_code ignored; !done && !leaves_unstored(done.error()))
+  if (std::error_code ignored; !done && !left_outputs_unstored(done.error()))
     std::filesystem::remove(mark, ignored);
   if (done || !is_missing_output(done.error()))
     return done;
@@ -118,11 +119,11 @@ proto::FinishCommand::Item end_without_inputs(const error& why,
 }
 
 result<> prepare_environment(preparation x, const file_access& how,
-                             const attempt_place& at, transfer_done& out) {
+                             const attempt_context& at, transfer_done& out) {
   x.order.user = at.folder;
   x.serve(at.key, how);
   auto folder = x.run(how);
-  out.lacks_environment = !folder;
+  out.is_environment_failure = !folder;
   if (!folder)
     return error{folder.error().code,
                  "preparing its environment: " + folder.error().message};
@@ -165,7 +166,7 @@ proto::FinishCommand::Item end_without_outputs(const run_start& start,
   return end;
 }
 
-result<> fetch_for_start(const file_access& how, const attempt_place& at,
+result<> fetch_for_start(const file_access& how, const attempt_context& at,
                          const file_origins& from,
                          const std::optional<preparation>& environment,
                          transfer_done& out) {
@@ -179,9 +180,9 @@ result<> fetch_for_start(const file_access& how, const attempt_place& at,
   return ok();
 }
 
-result<> store_large_checkpoint(const file_access& how, const attempt_place& at,
-                                const std::filesystem::path& from,
-                                transfer_done& out) {
+result<>
+store_large_checkpoint(const file_access& how, const attempt_context& at,
+                       const std::filesystem::path& from, transfer_done& out) {
   auto tree = store_checkpoint(how, at, from);
   if (!tree)
     return tree.error();
@@ -242,7 +243,7 @@ void exec_host_state::begin_transfer(exec_attempt& x,
       transfer_done{id, error{ec::invalid_argument,
                               "what a node starts by itself can only save "
                               "a file of up to 16 MiB"}});
-  on_transfer_news(x, {id, ""});
+  on_transfer_update(x, {id, ""});
   const transfer_retries retries{transfer_kind_of(what.job), x.steps.has_end()};
   // Do not delay the uploads of a task with inputs: the next attempt may be
   // waiting to reuse its folder.
@@ -263,9 +264,10 @@ file_access exec_host_state::access_for(cancel_flag cancel, bool may_batch) {
   return line->access(std::move(cancel), may_batch);
 }
 
-attempt_place exec_host_state::place_of(const exec_attempt& x) const {
-  attempt_place out{x.start.key, x.start.folder,    working_folder_of(x.start),
-                    {},          x.process.at_ms(), options.room};
+attempt_context exec_host_state::place_of(const exec_attempt& x) const {
+  attempt_context out{
+    x.start.key, x.start.folder,    working_folder_of(x.start),
+    {},          x.process.at_ms(), options.room};
   out.number = x.number;
   if (auto* user = x.user())
     out.owner = {user->ids.uid(), user->ids.gid()};
@@ -275,9 +277,10 @@ attempt_place exec_host_state::place_of(const exec_attempt& x) const {
   return out;
 }
 
-void exec_host_state::show_trouble(const exec_attempt& x) {
-  auto text = x.held_up.empty() ? x.steps.describe_overdue(self->clock().now())
-                                : "is held up " + x.held_up;
+void exec_host_state::update_transfer_warning(const exec_attempt& x) {
+  auto text = x.blocked_reason.empty()
+                ? x.steps.describe_overdue(self->clock().now())
+                : "is held up " + x.blocked_reason;
   options.troubles->with([&](auto& all) {
     if (text.empty())
       all.erase(x.start.launch_id);
@@ -287,8 +290,8 @@ void exec_host_state::show_trouble(const exec_attempt& x) {
   });
 }
 
-void exec_host_state::on_transfer_news(exec_attempt& x,
-                                       const transfer_news& update) {
+void exec_host_state::on_transfer_update(exec_attempt& x,
+                                         const transfer_update& update) {
   if (x.steps.job() == command_job::none)
     return;
   auto text = clean_utf8(
@@ -296,8 +299,8 @@ void exec_host_state::on_transfer_news(exec_attempt& x,
                     : describe_transfer(transfer_kind_of(x.steps.job()))
                         + (update.text.empty() ? "" : ": " + update.text),
     1'024);
-  x.held_up = update.is_trouble ? text : "";
-  show_trouble(x);
+  x.blocked_reason = update.is_blocked_by_error ? text : "";
+  update_transfer_warning(x);
   x.steps.on_job_progress(step, std::move(text), update.lacks_room);
 }
 
@@ -324,14 +327,14 @@ void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
                            : std::nullopt);
       break;
   }
-  x.held_up.clear();
-  show_trouble(x);
+  x.blocked_reason.clear();
+  update_transfer_warning(x);
 }
 
 void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
   if (done.failure)
     return x.steps.on_not_started(
-      step, end_without_inputs(*done.failure, !done.lacks_environment));
+      step, end_without_inputs(*done.failure, !done.is_environment_failure));
   x.start.spec = std::move(done.placed.spec);
   x.start.environment = std::move(done.environment);
   if (done.placed.origin.lacks_checkpoint)

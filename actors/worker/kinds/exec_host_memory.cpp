@@ -24,7 +24,7 @@ uint64_t ram_of(const exec_attempt& x) {
 
 } // namespace
 
-bool exec_host_state::is_policed(const exec_attempt& x) {
+bool exec_host_state::needs_frequent_measuring(const exec_attempt& x) {
   return ram_of(x) > 0
          && (x.process.guard() == proto::NOTES || x.used_bytes > ram_of(x) / 2);
 }
@@ -33,9 +33,9 @@ void exec_host_state::measure() {
   std::vector<memory_meter::command> all;
   for (auto& [id, x] : attempts)
     if (x.process.guard() != proto::NO_GUARD && !x.steps.has_end())
-      all.push_back(
-        {id, x.process.pid(), x.process.peak_bytes(), is_policed(x)});
-  measure_at = self->clock().now() + pause_after_measuring({}, false);
+      all.push_back({id, x.process.pid(), x.process.peak_bytes(),
+                     needs_frequent_measuring(x)});
+  measure_at = self->clock().now() + delay_after_measuring({}, false);
   if (all.empty() || std::exchange(is_measuring, true))
     return;
   auto read = [meter = meter, all = std::move(all),
@@ -55,24 +55,24 @@ void exec_host_state::on_memory_read(const memory_read& read) {
     *options.used_bytes += bytes - std::exchange(x->used_bytes, bytes);
     if (auto evidence
         = x->leak.measured(bytes, ram_of(*x), self->clock().now()))
-      say(*x, run_worn{std::move(*evidence)});
+      say(*x, run_near_memory_limit{std::move(*evidence)});
     if (bytes <= x->process.peak_bytes())
       continue;
     x->process.set_peak_bytes(bytes);
-    say(*x, run_used{bytes});
+    say(*x, run_reached_peak{bytes});
     note_memory note;
     note.memory.set_id(id);
     note.memory.set_bytes(bytes);
     self->send(options.launcher, std::move(note));
   }
   record_usage(read.reading.cpu_ms);
-  policing_pause = pause_after_measuring(read.reading.took, true);
+  frequent_measuring_interval = delay_after_measuring(read.reading.took, true);
   auto polices = std::ranges::any_of(
-    attempts, [](auto& x) { return is_policed(x.second); });
+    attempts, [](auto& x) { return needs_frequent_measuring(x.second); });
   is_measuring = false;
   measured_at = self->clock().now();
-  measure_at = measured_at + pause_after_measuring(read.reading.took, polices);
-  look_by(measure_at);
+  measure_at = measured_at + delay_after_measuring(read.reading.took, polices);
+  schedule_tick_by(measure_at);
 }
 
 } // namespace coppice

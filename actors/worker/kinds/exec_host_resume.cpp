@@ -21,7 +21,7 @@ constexpr auto pause_timeout = 5s;
 
 /// Returns a function that pauses or resumes a command. It renews a pause at
 /// most once a second.
-command_holder holder_for(caf::actor_addr host, uint64_t id) {
+command_freezer holder_for(caf::actor_addr host, uint64_t id) {
   using clock = std::chrono::steady_clock;
   return [host = std::move(host), id,
           next = clock::time_point{}](bool is_held) mutable {

@@ -137,7 +137,7 @@ void exec_host_state::record_usage(const std::map<uint64_t, uint64_t>& cpu_ms) {
     usage_sample sample{now_ms, ms, x->used_bytes};
     if (has_gpus(*x)) {
       sample.gpu = read_gpu_report(gpu_report, *x->start.devices);
-      ask_for_gpu_report();
+      start_gpu_report();
     }
     x->usage.add(sample);
     cpus += x->usage.series().last().cpus();
@@ -153,7 +153,7 @@ void exec_host_state::record_usage(const std::map<uint64_t, uint64_t>& cpu_ms) {
   *options.used_centicpus = static_cast<uint64_t>(std::lround(cpus * 100));
 }
 
-void exec_host_state::ask_for_gpu_report() {
+void exec_host_state::start_gpu_report() {
   auto now = self->clock().now();
   if (gpu_launch_id != 0 || now < gpu_report_at
       || options.gpu_report_file.empty() || options.commands.has_amd_gpus)

@@ -35,7 +35,7 @@ find_usable_record(const file_origins& from) {
 }
 
 /// Fetches the inputs that a checkpoint does not cover.
-result<> place_other_inputs(const file_access& how, const attempt_place& at,
+result<> place_other_inputs(const file_access& how, const attempt_context& at,
                             proto::TaskSpec& spec,
                             const proto::CheckpointInfo& saved) {
   return fetch_inputs(how, at, spec,
@@ -43,7 +43,7 @@ result<> place_other_inputs(const file_access& how, const attempt_place& at,
 }
 
 /// Places a checkpoint from the store, with the current inputs in it.
-result<> place_checkpoint(const file_access& how, const attempt_place& at,
+result<> place_checkpoint(const file_access& how, const attempt_context& at,
                           const proto::CheckpointHead& x, first_files& out) {
   if (x.tree().empty())
     return ok();
@@ -60,7 +60,7 @@ result<> place_checkpoint(const file_access& how, const attempt_place& at,
 
 /// Places the files of the previous attempt.
 /// @returns Whether there were any. If not, the working folder is empty.
-result<bool> place_previous(const file_access& how, const attempt_place& at,
+result<bool> place_previous(const file_access& how, const attempt_context& at,
                             const file_origins& from, first_files& out) {
   auto record = find_usable_record(from);
   if (!record)
@@ -68,7 +68,7 @@ result<bool> place_previous(const file_access& how, const attempt_place& at,
   out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
   auto done = complete_spec(how, *out.spec);
   auto& files = out.spec->exec().files();
-  if (done && !is_of_use(*record, files))
+  if (done && !is_folder_reusable(*record, files))
     return false;
   proto::CheckpointInfo moved;
   *moved.mutable_outputs() = files.outputs();
@@ -83,7 +83,7 @@ result<bool> place_previous(const file_access& how, const attempt_place& at,
     return false;
   }
   record->clear_is_synced();
-  follow_outputs(files, *record);
+  update_record_outputs(files, *record);
   if (!record->has_success())
     record->set_has_resumed(true);
   out.origin.record = std::move(*record);
@@ -93,7 +93,7 @@ result<bool> place_previous(const file_access& how, const attempt_place& at,
 
 /// Fetches the inputs and the newest intact checkpoint. If no checkpoint is
 /// intact, the command starts from scratch.
-result<> place_stored(const file_access& how, const attempt_place& at,
+result<> place_stored(const file_access& how, const attempt_context& at,
                       const file_origins& from, first_files& out) {
   auto& heads = from.checkpoints;
   for (size_t i = 0;; ++i) {
@@ -124,7 +124,7 @@ result<> place_stored(const file_access& how, const attempt_place& at,
 
 /// Compares the restart files with what the store has, and prepares to save
 /// them.
-void watch_restart_files(const attempt_place& at, const file_origins& from,
+void watch_restart_files(const attempt_context& at, const file_origins& from,
                          first_files& out) {
   auto& files = out.spec->exec().files();
   auto& [lacks_checkpoint, record, taken_over] = out.origin;
@@ -148,7 +148,7 @@ void watch_restart_files(const attempt_place& at, const file_origins& from,
 } // namespace
 
 result<first_files> place_first_files(const file_access& how,
-                                      const attempt_place& at,
+                                      const attempt_context& at,
                                       const file_origins& from) {
   first_files out;
   auto has_previous = place_previous(how, at, from, out);

@@ -44,7 +44,7 @@ struct first_files {
 /// Fetches the inputs, and restores the work of earlier attempts: from a folder
 /// on this node if there is one, or else from the newest intact checkpoint.
 result<first_files> place_first_files(const file_access& how,
-                                      const attempt_place& at,
+                                      const attempt_context& at,
                                       const file_origins& from);
 
 } // namespace coppice

@@ -48,7 +48,7 @@ bool relocate_links(const fs::path& folder, const fs::path& old_path,
 
 /// Claims the previous attempt's folder, calls *take* with its working folder
 /// and its record, and then removes what is left.
-bool consume(const previous_folder& from, const attempt_place& at,
+bool consume(const previous_folder& from, const attempt_context& at,
              const std::function<bool(const fs::path&,
                                       const proto::FolderRecord&)>& take) {
   // The rename keeps the folder from being pruned. Pruning removes the record
@@ -95,13 +95,14 @@ std::optional<proto::FolderRecord> peek_record(const previous_folder& from,
   return std::nullopt;
 }
 
-bool take_working_folder(const previous_folder& from, const attempt_place& at) {
+bool take_working_folder(const previous_folder& from,
+                         const attempt_context& at) {
   return consume(from, at, [&](auto& old, auto&) {
     return ::rename(old.c_str(), at.working_folder.c_str()) == 0;
   });
 }
 
-bool take_restart_files(const previous_folder& from, const attempt_place& at,
+bool take_restart_files(const previous_folder& from, const attempt_context& at,
                         const proto::TaskFiles& files) {
   return consume(from, at, [&](auto& old, auto& record) {
     auto old_place = at;

@@ -27,11 +27,12 @@ std::optional<proto::FolderRecord> peek_record(const previous_folder& from,
 /// Makes the working folder of an earlier attempt, whose command succeeded,
 /// that of the attempt *at*.
 /// @returns Whether that worked. The old folder is gone either way.
-bool take_working_folder(const previous_folder& from, const attempt_place& at);
+bool take_working_folder(const previous_folder& from,
+                         const attempt_context& at);
 
 /// Moves the restart files and outputs over the inputs in the working folder.
 /// @returns False if there are none, or if only a part was moved.
-bool take_restart_files(const previous_folder& from, const attempt_place& at,
+bool take_restart_files(const previous_folder& from, const attempt_context& at,
                         const proto::TaskFiles& files);
 
 } // namespace coppice

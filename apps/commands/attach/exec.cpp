@@ -43,7 +43,7 @@ bool pass_signal(int number, frame_mailbox& to) {
   if (number == SIGINT)
     frame.set_interrupts(true);
   else if (number == SIGWINCH)
-    *frame.mutable_window() = own_window().value_or(proto::WindowSize{});
+    *frame.mutable_window() = local_window_size().value_or(proto::WindowSize{});
   else
     return false;
   to.send(std::move(frame));
@@ -80,7 +80,7 @@ exec_end relay_command(frame_mailbox& frames, signal_pipe& signals) {
   return out;
 }
 
-exit_code run_beside(context& ctx, proto::AttachRequest request) {
+exit_code exec_in_task(context& ctx, proto::AttachRequest request) {
   if (auto code = exit_code::success;
       !ctx.expect_format({index_format, "exec"}, code))
     return exec_failed;
@@ -118,7 +118,7 @@ result<action> prepare_exec(const arguments& args) {
   proto::AttachRequest request;
   auto& order = *request.mutable_exec();
   order.mutable_argv()->Assign(args.tail.begin(), args.tail.end());
-  if (auto window = own_window(); window && !args.has("no-terminal")) {
+  if (auto window = local_window_size(); window && !args.has("no-terminal")) {
     *order.mutable_window() = *window;
     auto* name = std::getenv("TERM");
     order.set_terminal(clean_utf8(name ? name : "dumb", 64));
@@ -128,7 +128,7 @@ result<action> prepare_exec(const arguments& args) {
     with_running_task(ids[0], [&](context&, auto& found) {
       auto own = request;
       own.set_id(found[0]);
-      return code = run_beside(ctx, std::move(own));
+      return code = exec_in_task(ctx, std::move(own));
     })(ctx);
     return code;
   }};

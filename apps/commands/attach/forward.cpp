@@ -27,7 +27,7 @@ namespace coppice {
 
 namespace {
 
-struct forward_order {
+struct forward_options {
   /// Task id, task name or service name.
   std::string target;
   /// Remote port; 0 means the port of the service's instance.
@@ -75,7 +75,7 @@ bool read_service_row(context& ctx, const std::string& name,
 /// the attempt or instance changes.
 class port_forwarder {
 public:
-  port_forwarder(context& ctx, forward_order order)
+  port_forwarder(context& ctx, forward_options order)
     : ctx_(ctx),
       order_(std::move(order)) {}
 
@@ -91,8 +91,8 @@ public:
     for (;;) {
       proto::AttachRequest first;
       first.set_port(order_.port);
-      if (auto code
-          = order_.is_service ? aim_at_service(first) : aim_at_task(first))
+      if (auto code = order_.is_service ? resolve_service_target(first)
+                                        : resolve_task_target(first))
         return *code;
       if (!first.id().empty() || !first.service().empty())
         if (auto code = serve(std::move(first)))
@@ -122,7 +122,7 @@ private:
   /// Sets the task id in *out* if the task is running.
   /// @returns The exit code if forwarding must end, e.g. because the task
   ///          ended.
-  std::optional<exit_code> aim_at_task(proto::AttachRequest& out) {
+  std::optional<exit_code> resolve_task_target(proto::AttachRequest& out) {
     proto::Request request;
     request.mutable_get()->add_ids(order_.target);
     proto::Reply reply;
@@ -144,7 +144,7 @@ private:
 
   /// Sets a ready instance of the service in *out*, if there is one.
   /// @returns The exit code if forwarding must end.
-  std::optional<exit_code> aim_at_service(proto::AttachRequest& out) {
+  std::optional<exit_code> resolve_service_target(proto::AttachRequest& out) {
     std::optional<proto::ServiceRow> row;
     if (auto code = exit_code::success;
         !read_service_row(ctx_, order_.target, row, code))
@@ -207,14 +207,14 @@ private:
   }
 
   context& ctx_;
-  forward_order order_;
+  forward_options order_;
   unique_fd listener_;
   std::string address_;
   std::string last_message_;
   bool has_served_ = false;
 };
 
-exit_code forward_port(context& ctx, forward_order order) {
+exit_code forward_port(context& ctx, forward_options order) {
   std::signal(SIGPIPE, SIG_IGN);
   auto code = exit_code::success;
   std::optional<proto::ServiceRow> service;
@@ -249,7 +249,7 @@ result<action> prepare_forward(const arguments& args) {
     return okay.error();
   if (auto okay = expect_task_id(args.words[0]); !okay)
     return okay.error();
-  forward_order order{args.words[0]};
+  forward_options order{args.words[0]};
   if (args.words.size() == 2) {
     auto& text = args.words[1];
     auto read

@@ -16,7 +16,7 @@ namespace coppice {
 namespace {
 
 /// Returns whether an error is temporary, so that the request may be retried.
-bool may_come_back(ec code) {
+bool is_transient_attach_error(ec code) {
   return code == ec::unreachable || code == ec::deadline_exceeded
          || code == ec::not_leader || code == ec::overloaded;
 }
@@ -85,7 +85,7 @@ bool client_session::exchange(client& to, proto::AttachRequest x) {
       frames_.receive(reply.value().frames());
       return true;
     }
-    if (may_come_back(reply.error().code)
+    if (is_transient_attach_error(reply.error().code)
         && std::chrono::steady_clock::now() < end) {
       std::this_thread::sleep_for(std::chrono::milliseconds{200});
       continue;
@@ -100,7 +100,7 @@ bool client_session::exchange(client& to, proto::AttachRequest x) {
 void client_session::read_frames() {
   client to{how_};
   auto x = next_;
-  x.set_wait_ms(static_cast<uint32_t>(longest_frame_wait.count()));
+  x.set_wait_ms(static_cast<uint32_t>(max_frame_wait.count()));
   do
     *x.mutable_frames() = frames_.next_batch(false);
   while (exchange(to, x));

@@ -26,7 +26,7 @@ void write_signal(int number) {
 
 } // namespace
 
-std::optional<proto::WindowSize> own_window() {
+std::optional<proto::WindowSize> local_window_size() {
   winsize size{};
   if (!::isatty(STDIN_FILENO) || ::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) != 0)
     return std::nullopt;

@@ -15,7 +15,7 @@ namespace coppice {
 
 /// Returns the terminal's size, if standard input and output are both
 /// terminals.
-std::optional<proto::WindowSize> own_window();
+std::optional<proto::WindowSize> local_window_size();
 
 /// Keeps the terminal in raw mode while this object exists, so that every key,
 /// including Ctrl-C, arrives as input.

@@ -55,7 +55,7 @@ private:
     proto::Request hold;
     hold.mutable_backup()->set_knows_chunks(true);
     for (;;) {
-      auto held = ask_one(how_, hold);
+      auto held = send_one_request(how_, hold);
       auto out = held ? read_objects(how_, ids) : held.error();
       if (out || !retries_.pause_after(out.error(), how_.is_cancelled))
         return out;

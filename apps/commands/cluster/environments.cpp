@@ -18,7 +18,7 @@ namespace {
 /// Number of digits of an id that the table shows, and that --remove needs.
 constexpr size_t short_environment_id = 8;
 
-struct environments_order {
+struct environments_options {
   /// Nodes to query; empty means all workers.
   std::vector<std::string> nodes;
   /// The environment to remove; empty to list environments.
@@ -61,7 +61,7 @@ std::string render_environments(const std::vector<proto::EnvironmentInfo>& xs) {
                       rows);
 }
 
-void print_environments(context& ctx, const environments_order& order,
+void print_environments(context& ctx, const environments_options& order,
                         const std::vector<proto::EnvironmentInfo>& xs) {
   if (!order.json && order.id.empty()) {
     ctx.out << (xs.empty() ? "no environments\n" : render_environments(xs));
@@ -76,7 +76,7 @@ void print_environments(context& ctx, const environments_order& order,
               << '\n';
 }
 
-exit_code run_environments(context& ctx, environments_order order) {
+exit_code run_environments(context& ctx, environments_options order) {
   auto code = exit_code::success;
   if (order.nodes.empty() && !find_workers(ctx, order.nodes, code))
     return code;
@@ -104,7 +104,7 @@ exit_code run_environments(context& ctx, environments_order order) {
 }
 
 result<action> prepare_environments(const arguments& args) {
-  environments_order x{args.words, args.text("remove"), args.has("json")};
+  environments_options x{args.words, args.text("remove"), args.has("json")};
   if (args.has("remove")
       && (x.id.size() < short_environment_id
           || x.id.find_first_not_of("0123456789abcdef") != std::string::npos))

@@ -22,7 +22,7 @@ namespace {
 /// first. Leaves out the loopback addresses of other machines.
 template <class F>
 std::vector<std::string>
-usable_places(const proto::NodesReply& nodes, F place_of) {
+usable_addresses(const proto::NodesReply& nodes, F place_of) {
   std::vector<std::string> out;
   for (auto is_healthy : {true, false})
     for (auto& x : nodes.nodes()) {
@@ -58,10 +58,10 @@ public:
     // here.
     x.add_managers(to_string(ctx_.connection().address));
     auto of_manager = [](auto& y) { return y.manager() ? y.address() : ""; };
-    for (auto& address : usable_places(nodes_.nodes(), of_manager))
+    for (auto& address : usable_addresses(nodes_.nodes(), of_manager))
       if (address != x.managers(0))
         x.add_managers(address);
-    auto urls = usable_places(nodes_.nodes(), &proto::Node::api_url);
+    auto urls = usable_addresses(nodes_.nodes(), &proto::Node::api_url);
     x.mutable_urls()->Assign(urls.begin(), urls.end());
     auto is_signed_in = urls.empty() || sign_in(false, *x.mutable_token());
     auto saved = save_profile(file, x);
@@ -69,7 +69,7 @@ public:
   }
 
   bool has_api() const {
-    return !usable_places(nodes_.nodes(), &proto::Node::api_url).empty();
+    return !usable_addresses(nodes_.nodes(), &proto::Node::api_url).empty();
   }
 
   bool has_tls() const {
@@ -77,7 +77,7 @@ public:
   }
 
   bool print_link() {
-    auto urls = usable_places(nodes_.nodes(), &proto::Node::dashboard_url);
+    auto urls = usable_addresses(nodes_.nodes(), &proto::Node::dashboard_url);
     if (urls.empty())
       return fail(
         "no gateway serves the dashboard to this machine; an admin sets "

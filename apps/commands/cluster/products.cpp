@@ -122,7 +122,7 @@ struct limit_option {
   /// Minimum value of a count; absent if the option is a size in bytes.
   std::optional<uint64_t> min_count;
   void (*set)(proto::ProductLimits&, uint64_t);
-  uint64_t min_bytes = least_ram_bytes;
+  uint64_t min_bytes = min_task_ram_bytes;
 };
 
 constexpr std::array<limit_option, 5> limit_options{{
@@ -154,7 +154,7 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
       continue;
     }
     auto n = x.min_count ? parse_count(text, {*x.min_count, max_share})
-                         : parse_size(text, {x.min_bytes, most_ram_bytes});
+                         : parse_size(text, {x.min_bytes, max_task_ram_bytes});
     if (!n)
       return usage_error(std::string{"--"} + x.flag + ": " + n.error().message);
     x.set(*out.mutable_set(), n.value());

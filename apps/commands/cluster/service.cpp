@@ -41,7 +41,7 @@ void declare_service(po::options_description& x) {
 // -- reading ------------------------------------------------------------------
 
 /// Returns the latest memory measurements; empty if the leader has none yet.
-proto::HistoryReply ask_for_memory(context& ctx, const std::string& of) {
+proto::HistoryReply fetch_memory_history(context& ctx, const std::string& of) {
   proto::Request request;
   request.mutable_history()->set_of(of);
   request.mutable_history()->set_vital("memory");
@@ -63,7 +63,7 @@ exit_code list(context& ctx, bool json) {
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_services({rows.begin(), rows.end()}, now_ms(),
-                               ask_for_memory(ctx, ""));
+                               fetch_memory_history(ctx, ""));
   return code;
 }
 
@@ -74,7 +74,7 @@ exit_code show(context& ctx, bool json, const std::string& name) {
     ctx.out << to_json(*row) << "\n";
   else if (row)
     ctx.out << render_service(*row, now_ms(),
-                              ask_for_memory(ctx, "service:" + name));
+                              fetch_memory_history(ctx, "service:" + name));
   return code;
 }
 

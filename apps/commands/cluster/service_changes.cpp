@@ -28,14 +28,15 @@ struct awaited_service {
 
 /// Prints the progress of a change if it is new.
 /// @returns Whether the change has ended.
-bool tell_progress(context& ctx, awaited_service& x,
-                   const std::vector<proto::ServiceRow>& all, exit_code& code) {
+bool print_deploy_progress(context& ctx, awaited_service& x,
+                           const std::vector<proto::ServiceRow>& all,
+                           exit_code& code) {
   auto& name = x.row.spec().name();
   auto now = progress_of(x.row, find_service(all, name));
   auto time = std::chrono::steady_clock::now();
-  if (!now.is_unwell)
+  if (!now.has_unhealthy_instance)
     x.last_healthy_at = time;
-  else if (time > x.last_healthy_at + unwell_patience_of(x.row.spec()))
+  else if (time > x.last_healthy_at + unhealthy_timeout_of(x.row.spec()))
     now.state = deploy_progress::state_type::failed;
   if (now.state == deploy_progress::state_type::failed) {
     ctx.complain(name + ": " + now.text);
@@ -62,13 +63,14 @@ exit_code await_services(context& ctx, std::vector<awaited_service> xs) {
       all.assign(rows.begin(), rows.end());
     known = reply.services().version();
     for (auto i = xs.begin(); i != xs.end();)
-      i = tell_progress(ctx, *i, all, code) ? xs.erase(i) : i + 1;
+      i = print_deploy_progress(ctx, *i, all, code) ? xs.erase(i) : i + 1;
   }
   return code;
 }
 
 std::optional<proto::ServiceRow>
-ask_for_change(context& ctx, const proto::ServiceRequest& x, exit_code& code) {
+request_service_change(context& ctx, const proto::ServiceRequest& x,
+                       exit_code& code) {
   proto::Request request;
   *request.mutable_service() = x;
   proto::Reply reply;
@@ -133,7 +135,8 @@ exit_code apply_services(context& ctx,
     *x.mutable_apply() = spec;
     auto code = exit_code::success;
     auto is_known = ctx.expect_format(format_needed_by(spec), code);
-    if (auto row = is_known ? ask_for_change(ctx, x, code) : std::nullopt) {
+    if (auto row
+        = is_known ? request_service_change(ctx, x, code) : std::nullopt) {
       ctx.out << spec.name() << " is applied"
               << (row->stopped() ? ", and stays stopped" : "") << std::endl;
       applied.push_back({std::move(*row)});
@@ -172,7 +175,7 @@ exit_code change_service(context& ctx, const std::string& verb,
   } else {
     done = plan_revision(ctx, verb, name, x, code);
   }
-  auto row = done ? ask_for_change(ctx, x, code) : std::nullopt;
+  auto row = done ? request_service_change(ctx, x, code) : std::nullopt;
   if (!row)
     return code;
   ctx.out << printable(name + ' ' + *done)

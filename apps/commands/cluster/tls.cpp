@@ -60,12 +60,12 @@ result<action> prepare_fleet(const arguments& args, proto::Request request) {
     return life.error();
   request.mutable_invite()->set_for_ms(life.value().value_or(days{30}).count());
   return request_action(request, [](context& ctx, const proto::Reply& reply) {
-    auto made = tls::parse_word(reply.invite().word());
+    auto made = tls::parse_invitation(reply.invite().word());
     if (!made)
       return ctx.complain_of_silence(made.error());
     ctx.out << reply.invite().word() << std::endl;
     ctx.complain("for any number of workers, until "
-                 + tls::minute_of(made.value().expires_ms())
+                 + tls::format_utc_minute(made.value().expires_ms())
                  + "; save it in a file, guard that like the credential of an "
                    "admin, and run: coppice node --join FILE");
     return exit_code::success;
@@ -115,11 +115,11 @@ result<action> prepare_invite(const arguments& args) {
                    : invite.products(0);
   auto ask = request_action(
     request, [whom, product](context& ctx, const proto::Reply& reply) {
-      auto made = tls::parse_word(reply.invite().word());
+      auto made = tls::parse_invitation(reply.invite().word());
       if (!made)
         return ctx.complain_of_silence(made.error());
       made.value().set_product(product);
-      ctx.out << tls::to_word(made.value()) << std::endl;
+      ctx.out << tls::encode_invitation(made.value()) << std::endl;
       ctx.complain("for " + whom + "; good once, for an hour: coppice tls join "
                    + reply.invite().address() + " WORD");
       return exit_code::success;
@@ -138,7 +138,7 @@ result<action> prepare_join(const arguments& args) {
   auto manager = parse_host_port(args.words[1]);
   if (!manager)
     return manager.error();
-  auto invitation = tls::parse_word(args.words[2]);
+  auto invitation = tls::parse_invitation(args.words[2]);
   if (!invitation)
     return invitation.error();
   if (invitation.value().holder().kind() == proto::Identity::FLEET)

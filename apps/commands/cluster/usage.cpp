@@ -29,7 +29,7 @@ void declare_usage(po::options_description& x) {
   add("json", "print one JSON object per line");
 }
 
-struct usage_order {
+struct usage_query_options {
   proto::UsageRequest request;
   std::chrono::milliseconds since{0};
   /// Heading of the first column: PRODUCT, OWNER or DAY.
@@ -49,7 +49,7 @@ std::vector<std::string> usage_cells(const proto::UsageHours& x) {
   return out;
 }
 
-exit_code show_usage(context& ctx, const usage_order& what) {
+exit_code show_usage(context& ctx, const usage_query_options& what) {
   proto::Request request;
   *request.mutable_usage() = what.request;
   request.mutable_usage()->set_since_ms(now_ms() - what.since.count());
@@ -84,10 +84,10 @@ result<action> prepare_usage(const arguments& args) {
   if (!is_valid_utf8(args.text("product"))
       || !is_valid_utf8(args.text("owner")))
     return usage_error("--product and --owner must be UTF-8");
-  usage_order what{{},
-                   since.value().value_or(std::chrono::days{30}),
-                   boost::algorithm::to_upper_copy(by),
-                   args.has("json")};
+  usage_query_options what{{},
+                           since.value().value_or(std::chrono::days{30}),
+                           boost::algorithm::to_upper_copy(by),
+                           args.has("json")};
   what.request.set_by_owner(by == "owner");
   what.request.set_product(args.text("product"));
   what.request.set_owner(args.text("owner"));

@@ -37,7 +37,7 @@ void declare_apply(po::options_description& x) {
 }
 
 /// The definitions read from all files, and the options of `coppice apply`.
-struct apply_order {
+struct apply_input {
   proto::DefinitionCommand all;
   std::vector<definition_file> files;
   std::vector<std::string> warnings;
@@ -57,7 +57,7 @@ std::filesystem::path folder_of_file(const std::string& file) {
 /// Calls *fun* for each task that uses files, passing the folder and product of
 /// its definition. Stops when *fun* returns false.
 template <class F>
-bool for_each_with_files(apply_order& x, F fun) {
+bool for_each_with_files(apply_input& x, F fun) {
   auto visit
     = [&](proto::TaskSpec& task, const std::string& name, const auto& files) {
         auto slash = name.find('/');
@@ -98,7 +98,7 @@ result<> check_tasks_with_files(const proto::DefinitionCommand& x,
 
 /// Scans the input files of all definitions, and adds their warnings to *x*.
 /// @returns Why an input cannot be uploaded; empty if all can.
-std::string scan_inputs(apply_order& x, local_inputs& inputs) {
+std::string scan_inputs(apply_input& x, local_inputs& inputs) {
   for (auto& file : x.files) {
     auto scan = [&](const proto::TaskSpec& task) {
       return inputs.scan(task, folder_of_file(file.name), x.warnings);
@@ -164,8 +164,8 @@ struct known_definitions {
   std::map<std::string, proto::Calendar> calendars;
 };
 
-bool ask_known(context& ctx, const proto::DefinitionCommand& x,
-               known_definitions& out, exit_code& code) {
+bool fetch_known_definitions(context& ctx, const proto::DefinitionCommand& x,
+                             known_definitions& out, exit_code& code) {
   proto::Reply reply;
   if (x.put_size() > 0) {
     proto::Request request;
@@ -244,7 +244,7 @@ std::vector<std::string> find_other_sources(const proto::DefinitionCommand& x,
   return out;
 }
 
-exit_code apply_all(context& ctx, apply_order order) {
+exit_code apply_all(context& ctx, apply_input order) {
   auto& all = order.all;
   local_inputs inputs;
   if (auto fault = scan_inputs(order, inputs); !fault.empty()) {
@@ -263,7 +263,7 @@ exit_code apply_all(context& ctx, apply_order order) {
     return code;
   if (!ctx.expect_format(format_needed_by(all), code))
     return code;
-  if (!ask_known(ctx, all, known, code))
+  if (!fetch_known_definitions(ctx, all, known, code))
     return code;
   if (!warn_of(ctx, find_other_sources(all, known), order.is_strict))
     return exit_code::refused;
@@ -317,7 +317,7 @@ std::set<std::string> flows_elsewhere(const proto::DefinitionCommand& all) {
   return out;
 }
 
-exit_code say_all_right(context& ctx, apply_order order) {
+exit_code report_valid_definitions(context& ctx, apply_input order) {
   auto& all = order.all;
   // A missing input is only a warning: a build may create it before the apply.
   local_inputs inputs;
@@ -343,7 +343,7 @@ result<action> prepare_apply(const arguments& args) {
                                " input)");
       !okay)
     return okay.error();
-  apply_order order;
+  apply_input order;
   order.is_strict = args.has("strict");
   order.is_diff = args.has("diff");
   if (order.is_diff && args.has("check"))
@@ -369,7 +369,8 @@ result<action> prepare_apply(const arguments& args) {
   std::ranges::move(trigger_circles{order.all}.warnings(),
                     std::back_inserter(order.warnings));
   if (args.has("check"))
-    return action{[order](context& ctx) { return say_all_right(ctx, order); }};
+    return action{
+      [order](context& ctx) { return report_valid_definitions(ctx, order); }};
   return action{[order](context& ctx) { return apply_all(ctx, order); }};
 }
 

@@ -156,7 +156,7 @@ private:
   bool read_runs(backfill_plan& plan) {
     for (auto& keys : plan.key_ranges()) {
       std::optional<std::vector<keyed_run>> runs;
-      if (!ask_keyed_runs(ctx_, flow_, keys, runs, code_))
+      if (!fetch_keyed_runs(ctx_, flow_, keys, runs, code_))
         return false;
       if (!runs)
         return accept_older_cluster();
@@ -193,9 +193,9 @@ private:
     ctx_.complain(std::to_string(fresh) + (fresh == 1 ? " run" : " runs")
                   + " to start, " + std::to_string(earlier)
                   + " started before; "
-                  + (followed_.is_made_up ? "one a day, as no trigger has a "
-                                            "schedule for the flow"
-                                          : "following the trigger " + name));
+                  + (followed_.is_synthetic ? "one a day, as no trigger has a "
+                                              "schedule for the flow"
+                                            : "following the trigger " + name));
     if (options_.trigger.empty())
       for (auto& other : followed_.others)
         ctx_.complain("the trigger " + other

@@ -22,7 +22,7 @@ namespace {
 
 /// Interval between polls of the runs in progress. A poll returns early if all
 /// of them end.
-constexpr uint32_t look_interval_ms = 500;
+constexpr uint32_t run_poll_interval_ms = 500;
 
 /// Returns whether a run has ended or has been removed from the history.
 bool is_settled_run(const keyed_run& x) {
@@ -32,7 +32,7 @@ bool is_settled_run(const keyed_run& x) {
 class backfill_runner {
 public:
   backfill_runner(context& ctx, const backfill_plan& plan,
-                  const backfill_pace& options)
+                  const backfill_run_options& options)
     : ctx_(ctx),
       plan_(plan),
       options_(options) {
@@ -111,7 +111,7 @@ private:
     keys.set_first(x.key());
     keys.set_end(x.key() + ' ');
     std::optional<std::vector<keyed_run>> found;
-    if (!ask_keyed_runs(ctx_, options_.flow, std::move(keys), found, code_))
+    if (!fetch_keyed_runs(ctx_, options_.flow, std::move(keys), found, code_))
       return false;
     if (found && !found->empty())
       x = std::move(found->front());
@@ -121,7 +121,7 @@ private:
   /// Waits until at most *max_open* runs are in progress.
   bool wait_for(size_t max_open) {
     for (uint32_t wait_ms = 0; open_.size() > max_open;
-         wait_ms = look_interval_ms) {
+         wait_ms = run_poll_interval_ms) {
       if (deferred_ctrl_c::was_pressed())
         return false;
       proto::Request request;
@@ -219,7 +219,7 @@ private:
 
   const backfill_plan& plan_;
 
-  const backfill_pace& options_;
+  const backfill_run_options& options_;
 
   /// Runs in progress, by id.
   std::map<std::string, tracked_run> open_;
@@ -239,9 +239,10 @@ private:
 
 } // namespace
 
-bool ask_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys,
-                    std::optional<std::vector<keyed_run>>& out,
-                    exit_code& code) {
+bool fetch_keyed_runs(context& ctx, const std::string& flow,
+                      proto::KeyRange keys,
+                      std::optional<std::vector<keyed_run>>& out,
+                      exit_code& code) {
   out.emplace();
   while (!keys.first().empty()) {
     proto::Request request;
@@ -279,7 +280,7 @@ exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json) {
 }
 
 exit_code run_backfill(context& ctx, const backfill_plan& plan,
-                       const backfill_pace& options) {
+                       const backfill_run_options& options) {
   return backfill_runner{ctx, plan, options}.run();
 }
 

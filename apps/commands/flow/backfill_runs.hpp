@@ -17,12 +17,13 @@ namespace coppice {
 /// @param out Receives the runs; `nullopt` if the cluster is too old to list
 ///            them.
 /// @returns Whether there was an answer; otherwise *code* is set.
-bool ask_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys,
-                    std::optional<std::vector<keyed_run>>& out,
-                    exit_code& code);
+bool fetch_keyed_runs(context& ctx, const std::string& flow,
+                      proto::KeyRange keys,
+                      std::optional<std::vector<keyed_run>>& out,
+                      exit_code& code);
 
 /// How a backfill starts its runs.
-struct backfill_pace {
+struct backfill_run_options {
   std::string flow;
   /// Maximum number of runs in progress.
   size_t parallel = 1;
@@ -40,6 +41,6 @@ exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json);
 /// Carries out a plan: starts its runs, waits for them, and prints a line for
 /// each due time.
 exit_code run_backfill(context& ctx, const backfill_plan& plan,
-                       const backfill_pace& options);
+                       const backfill_run_options& options);
 
 } // namespace coppice

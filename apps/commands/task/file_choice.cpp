@@ -17,7 +17,8 @@ namespace coppice {
 namespace {
 
 result<file_choice> choose_in_folder(const file_access& how,
-                                     const get_order& what, bool only_outputs) {
+                                     const get_options& what,
+                                     bool only_outputs) {
   attempt_folder from{what.id, what.attempt.value_or(0)};
   auto files = list_folder(how, from, what.pattern, only_outputs);
   if (!files)
@@ -31,7 +32,7 @@ result<file_choice> choose_in_folder(const file_access& how,
 }
 
 result<file_choice> choose_in_tree(const file_access& how,
-                                   const get_order& what,
+                                   const get_options& what,
                                    const std::string& tree) {
   auto all = read_manifests(how, {tree});
   if (!all)
@@ -51,7 +52,7 @@ result<file_choice> read_small_checkpoint(const file_access& how,
   auto& head = first.head();
   for (uint32_t i = 1; i < head.chunks(); ++i) {
     request.mutable_checkpoint()->set_chunk(i);
-    auto reply = ask_one(how, request);
+    auto reply = send_one_request(how, request);
     if (!reply)
       return reply.error();
     auto& x = reply.value().checkpoint();
@@ -85,11 +86,11 @@ result<file_choice> read_checkpoint_tree(const file_access& how,
 }
 
 result<file_choice> choose_in_checkpoint(context& ctx, const file_access& how,
-                                         const get_order& what) {
+                                         const get_options& what) {
   proto::Request request;
   request.mutable_checkpoint()->set_id(what.id);
   request.mutable_checkpoint()->set_attempt(what.attempt.value_or(0));
-  auto reply = ask_one(how, request);
+  auto reply = send_one_request(how, request);
   if (!reply)
     return reply.error();
   auto& x = reply.value().checkpoint();
@@ -113,11 +114,11 @@ result<file_choice> choose_in_checkpoint(context& ctx, const file_access& how,
 /// Finds the outputs of a task that failed although its command succeeded, e.g.
 /// because one output was missing or too large.
 result<file_choice> salvage_outputs(context& ctx, const file_access& how,
-                                    const get_order& what,
+                                    const get_options& what,
                                     const std::string& partial_tree) {
   proto::Request request;
   request.mutable_get()->add_ids(what.id);
-  auto reply = ask_one(how, std::move(request));
+  auto reply = send_one_request(how, std::move(request));
   auto task = reply ? only_task(reply.value(), what.id) : reply.error();
   if (!task)
     return task.error();
@@ -127,7 +128,7 @@ result<file_choice> salvage_outputs(context& ctx, const file_access& how,
   const error why{ec::invalid_argument, x.error().message()};
   auto is_on_node = has_folder && x.state() == proto::FAILED
                     && (code == "bad_output" || code == "missing_output")
-                    && leaves_unstored(why);
+                    && left_outputs_unstored(why);
   if (!is_on_node && partial_tree.empty())
     return error{ec::not_found,
                  what.id + " has no such outputs: it has not succeeded"
@@ -150,7 +151,7 @@ result<file_choice> salvage_outputs(context& ctx, const file_access& how,
 } // namespace
 
 result<file_choice> choose_files(context& ctx, const file_access& how,
-                                 const get_order& what,
+                                 const get_options& what,
                                  const output_sink& overflow) {
   if (what.is_checkpoint)
     return choose_in_checkpoint(ctx, how, what);

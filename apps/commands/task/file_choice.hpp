@@ -28,7 +28,7 @@ struct file_choice {
 /// @param overflow Receives outputs in batches if there are very many.
 /// @returns `not_found` if there are no such files.
 result<file_choice> choose_files(context& ctx, const file_access& how,
-                                 const get_order& what,
+                                 const get_options& what,
                                  const output_sink& overflow);
 
 } // namespace coppice

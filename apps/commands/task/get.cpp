@@ -34,7 +34,7 @@ namespace {
 /// Fetching those would undo local edits, moves or deletions made while the
 /// task ran.
 result<manifest> without_untouched(context& ctx, const file_access& how,
-                                   const get_order& what, manifest xs) {
+                                   const get_options& what, manifest xs) {
   auto sent = read_manifests(how, what.sent);
   if (!sent)
     return sent.error();
@@ -69,7 +69,8 @@ std::string mode_text(const proto::FileEntry& x) {
 
 /// Warns about files that could not be read from an attempt's folder, and
 /// returns the exit code.
-exit_code conclude(context& ctx, const get_order& what, const file_choice& x) {
+exit_code conclude(context& ctx, const get_options& what,
+                   const file_choice& x) {
   auto is_partial = x.is_partial;
   for (auto& flaw : x.folder ? x.folder->flaws : std::vector<error>{}) {
     ctx.complain("warning: " + flaw.message);
@@ -95,13 +96,14 @@ result<> print_files(context& ctx, bool json, const manifest& xs) {
   return ok();
 }
 
-bool knows_order(context& ctx, const get_order& what, exit_code& code) {
+bool cluster_supports_get(context& ctx, const get_options& what,
+                          exit_code& code) {
   return !what.is_checkpoint
          || ctx.expect_format({changes_format, "--checkpoint"}, code);
 }
 
-exit_code list_outputs(context& ctx, const get_order& what, bool json) {
-  if (auto code = exit_code::success; !knows_order(ctx, what, code))
+exit_code list_outputs(context& ctx, const get_options& what, bool json) {
+  if (auto code = exit_code::success; !cluster_supports_get(ctx, what, code))
     return code;
   file_transfer transfer{ctx, ""};
   auto print = [&](const manifest& xs) { return print_files(ctx, json, xs); };
@@ -112,7 +114,7 @@ exit_code list_outputs(context& ctx, const get_order& what, bool json) {
 }
 
 result<> write_files(context& ctx, const file_access& how,
-                     const get_order& what, file_choice& x) {
+                     const get_options& what, file_choice& x) {
   if (!what.sent.empty()) {
     auto touched = without_untouched(ctx, how, what, std::move(x.files));
     if (!touched)
@@ -129,12 +131,13 @@ result<> write_files(context& ctx, const file_access& how,
   return done ? to.value().sync() : done;
 }
 
-result<get_order> read_get_order(const arguments& args) {
+result<get_options> read_get_options(const arguments& args) {
   if (auto okay = expect_words(args, 1, 2, "a task id"); !okay)
     return okay.error();
   if (auto okay = expect_task_id(args.words[0]); !okay)
     return okay.error();
-  get_order out{args.words[0], args.words.size() > 1 ? args.words[1] : "", "."};
+  get_options out{args.words[0], args.words.size() > 1 ? args.words[1] : "",
+                  "."};
   if (!stays_inside(out.pattern))
     return usage_error(quote(out.pattern)
                        + " is not a path among the outputs; for the folder to "
@@ -171,7 +174,7 @@ result<action> prepare_files(const arguments& args) {
     return action{[json = args.has("json")](context& ctx) {
       return show_store(ctx, json);
     }};
-  auto order = read_get_order(args);
+  auto order = read_get_options(args);
   if (!order)
     return order.error();
   return with_tasks(
@@ -194,7 +197,7 @@ void repeat_warning(context& ctx, const std::string& id) {
 }
 
 result<action> prepare_get(const arguments& args) {
-  auto order = read_get_order(args);
+  auto order = read_get_options(args);
   if (!order)
     return order.error();
   if (args.has("to") && args.text("to").empty())
@@ -238,8 +241,8 @@ void declare_get(boost::program_options::options_description& x) {
 
 } // namespace
 
-exit_code get_outputs(context& ctx, const get_order& what) {
-  if (auto code = exit_code::success; !knows_order(ctx, what, code))
+exit_code get_outputs(context& ctx, const get_options& what) {
+  if (auto code = exit_code::success; !cluster_supports_get(ctx, what, code))
     return code;
   file_choice chosen;
   proto::StoredTree all;

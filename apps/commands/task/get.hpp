@@ -13,7 +13,7 @@
 namespace coppice {
 
 /// Which files of a task to list or fetch, and where to write them.
-struct get_order {
+struct get_options {
   std::string id;
   /// Path or pattern that selects files; empty selects all.
   std::string pattern;
@@ -35,6 +35,6 @@ struct get_order {
 };
 
 /// Fetches the outputs of a task, and prints any errors.
-exit_code get_outputs(context& ctx, const get_order& what);
+exit_code get_outputs(context& ctx, const get_options& what);
 
 } // namespace coppice

@@ -24,7 +24,7 @@ namespace coppice {
 
 namespace {
 
-struct run_order {
+struct run_command_options {
   proto::TaskSpec spec;
   bool wait = false;
   bool follow = false;
@@ -56,8 +56,8 @@ void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
 
 /// Submits the task and prints its id.
 /// @returns Whether it was accepted; if not, *code* is set.
-bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
-                exit_code& code) {
+bool submit_run(context& ctx, run_command_options what,
+                proto::SubmitReply::Item& item, exit_code& code) {
   if (what.spec.product().empty())
     what.spec.set_product(ctx.connection().product);
   if (what.spec.idempotency_key().empty())
@@ -76,12 +76,13 @@ bool submit_run(context& ctx, run_order what, proto::SubmitReply::Item& item,
   return true;
 }
 
-exit_code send_files(context& ctx, run_order& what) {
+exit_code send_files(context& ctx, run_command_options& what) {
   return local_inputs{what.quiet}.store(ctx, what.spec, ".",
                                         effective_product(what.spec));
 }
 
-exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {
+exit_code follow_to_end(context& ctx, const run_command_options& what,
+                        std::string& id) {
   // Catch Ctrl-C before submitting, so that an interrupt always cancels the
   // task.
   run_follower follower{ctx};
@@ -92,7 +93,7 @@ exit_code follow_to_end(context& ctx, const run_order& what, std::string& id) {
   return follower.follow(id, what.quiet);
 }
 
-exit_code run_followed(context& ctx, run_order what) {
+exit_code run_followed(context& ctx, run_command_options what) {
   if (send_files(ctx, what) != exit_code::success)
     return follow_failed;
   std::vector<std::string> sent;
@@ -111,7 +112,7 @@ exit_code run_followed(context& ctx, run_order what) {
   return follow_failed;
 }
 
-exit_code run(context& ctx, run_order what) {
+exit_code run(context& ctx, run_command_options what) {
   proto::SubmitReply::Item item;
   auto code = send_files(ctx, what);
   if (code != exit_code::success || !submit_run(ctx, what, item, code))
@@ -133,8 +134,8 @@ result<action> prepare_run(const arguments& args) {
   auto spec = exec_spec(args);
   if (!spec)
     return spec.error();
-  run_order what{spec.value(), args.has("wait"), args.has("follow"),
-                 args.has("json"), args.has("quiet")};
+  run_command_options what{spec.value(), args.has("wait"), args.has("follow"),
+                           args.has("json"), args.has("quiet")};
   if (what.quiet && what.json)
     return usage_error("--quiet and --json contradict each other");
   if (what.follow && what.json)

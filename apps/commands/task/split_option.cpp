@@ -28,10 +28,10 @@ namespace {
 
 /// Maximum size of a file that `read_input` reads. Nodes have lower limits;
 /// this one only keeps a mistake from filling the client's memory.
-constexpr size_t most_input = 256 << 20;
+constexpr size_t max_input_file_bytes = 256 << 20;
 
 /// The highest `task.max_payload` that a cluster can have.
-constexpr size_t largest_spec = 16 << 20;
+constexpr size_t max_inline_spec_bytes = 16 << 20;
 
 /// Moves the items of *spec* to the file store, if the cluster has one.
 exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
@@ -134,7 +134,7 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
 bool start_with_items(context& ctx, proto::TaskSpec spec,
                       proto::SubmitReply::Item& out, exit_code& code) {
   auto has_items = spec.split().items_size() > 0;
-  if (!has_items || spec.ByteSizeLong() <= largest_spec) {
+  if (!has_items || spec.ByteSizeLong() <= max_inline_spec_bytes) {
     proto::Reply reply;
     if (!ctx.ask(submit_request(spec), reply, code))
       return false;
@@ -170,7 +170,7 @@ result<std::string> read_input(const std::string& option,
     if (n == 0)
       return result;
     result.append(buffer.data(), static_cast<size_t>(n));
-    if (result.size() > most_input)
+    if (result.size() > max_input_file_bytes)
       return usage_error(option + ": " + quote(name)
                          + " is too large to be a part of a task");
   }

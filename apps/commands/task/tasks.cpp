@@ -21,7 +21,7 @@ namespace coppice {
 
 namespace {
 
-struct list_order {
+struct task_list_options {
   proto::ListRequest request;
   bool all = false;
   bool stale = false;
@@ -50,7 +50,8 @@ void declare_tasks(po::options_description& x) {
     "stale", stale_help);
 }
 
-void print(context& ctx, const list_order& what, const proto::ListReply& page) {
+void print(context& ctx, const task_list_options& what,
+           const proto::ListReply& page) {
   if (what.json) {
     for (auto& x : page.tasks())
       ctx.out << to_json(x) << "\n";
@@ -63,7 +64,7 @@ void print(context& ctx, const list_order& what, const proto::ListReply& page) {
   ctx.out.flush();
 }
 
-exit_code list(context& ctx, list_order what) {
+exit_code list(context& ctx, task_list_options what) {
   if (auto code = exit_code::success;
       (what.request.mine() || !what.request.owner().empty()) && !what.stale
       && !ctx.expect_format({sharing_format, "owners"}, code))
@@ -149,7 +150,7 @@ result<action> prepare_tasks(const arguments& args) {
                                       "stale"},
                            [&](auto* x) { return args.has(x); }))
     return action{show_overview};
-  list_order what;
+  task_list_options what;
   what.all = args.has("all");
   what.json = args.has("json");
   what.stale = args.has("stale");

@@ -10,7 +10,7 @@ namespace coppice {
 
 namespace {
 
-proto::Reply ask_quietly(context& ctx, const proto::Request& x) {
+proto::Reply request_ignoring_errors(context& ctx, const proto::Request& x) {
   auto reply = ctx.cluster().ask(x);
   return reply ? reply.value() : proto::Reply{};
 }
@@ -20,7 +20,7 @@ proto::Reply ask_quietly(context& ctx, const proto::Request& x) {
 proto::ExplainReply explain_first_part(context& ctx, const std::string& id) {
   proto::Request request;
   request.mutable_explain()->set_id(id);
-  auto out = ask_quietly(ctx, request).explain();
+  auto out = request_ignoring_errors(ctx, request).explain();
   auto& x = out.task();
   if (x.state() != proto::RUNNING || x.pieces().running() > 0
       || !(x.has_pieces() || x.has_jobs()))
@@ -30,7 +30,7 @@ proto::ExplainReply explain_first_part(context& ctx, const std::string& id) {
   list.set_limit(1);
   for (auto state : {proto::WAITING, proto::LEASED, proto::RUNNING})
     list.add_states(state);
-  auto parts = ask_quietly(ctx, request).list().tasks();
+  auto parts = request_ignoring_errors(ctx, request).list().tasks();
   return parts.empty() ? out : explain_first_part(ctx, parts[0].id());
 }
 

@@ -102,7 +102,7 @@ CAF_TEST(a node that stops shortens the stop timeout to what it has) {
 
 CAF_TEST(a worn task is regenerated with its evidence) {
   begin();
-  run_worn worn;
+  run_near_memory_limit worn;
   worn.evidence.set_name("memory");
   say(worn);
   say(run_may_stop{});
@@ -113,7 +113,7 @@ CAF_TEST(a worn task is regenerated with its evidence) {
 
 CAF_TEST(one that is left alone is regenerated only by hand) {
   begin(false);
-  say(run_worn{});
+  say(run_near_memory_limit{});
   CAF_CHECK(run->wanted_checkpoints == 0);
   request_stop(proto::TASK_REGENERATED);
   request_stop(proto::TASK_REGENERATED);
@@ -148,7 +148,7 @@ CAF_TEST(a script that has saved moves aside only at its next checkpoint) {
 
 CAF_TEST(one whose files do not fit goes on) {
   begin();
-  say(run_worn{});
+  say(run_near_memory_limit{});
   say(run_unsaved{"too large"});
   say(run_checkpoint{"later", {}});
   CAF_CHECK(run->stops.empty());

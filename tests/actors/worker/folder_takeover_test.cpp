@@ -43,7 +43,7 @@ struct fixture {
   attempt_key second{{1, 1, 1}, 2};
   fs::path old_folder = paths.folder(first);
   /// The folders of the second attempt, which takes over the first one's files.
-  attempt_place at{
+  attempt_context at{
     second, paths.folder(second), paths.folder(second) / "work", {}};
   proto::TaskFiles files;
   proto::FolderRecord record;

@@ -26,16 +26,16 @@ struct fixture : test::launcher_fixture {
     socket.reset();
     reader = {};
     CAF_REQUIRE(test::eventually([this] {
-      auto x = receive_word(keeper_line.get());
-      return x && x->word == line_word::keeps;
+      auto x = receive_keeper_opcode(keeper_line.get());
+      return x && x->word == keeper_opcode::keeps;
     }));
   }
 
   /// Connects a new node process, and returns the commands that it can adopt.
   proto::KeptCommands next_node() {
     auto theirs = open_pair(socket, SOCK_STREAM);
-    CAF_REQUIRE(
-      send_word(keeper_line.get(), line_word::next_node, theirs.get()));
+    CAF_REQUIRE(send_keeper_opcode(keeper_line.get(), keeper_opcode::next_node,
+                                   theirs.get()));
     proto::LaunchRequest x;
     x.mutable_list();
     send_request(x);

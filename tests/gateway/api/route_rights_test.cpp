@@ -127,7 +127,7 @@ struct route_fixture : member_fixture {
   /// Returns whether the user ann, with *role*, passes the authorization checks
   /// of the gateway and the DIRECTORY.
   bool may_call(proto::TokenRole role, const route_row& row,
-                whose_object whose) {
+                object_owner whose) {
     proto::TokensReply tokens;
     auto& token = *tokens.add_tokens();
     token.set_name("ann");

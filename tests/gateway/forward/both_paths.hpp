@@ -12,10 +12,10 @@ namespace coppice::test {
 
 /// A gateway and a node's service listener in front of a service process. The
 /// test acts as that process, through a socket.
-struct visited_process : forwarder_fixture {
+struct proxied_process : forwarder_fixture {
   /// @param own_node Whether the process is on the gateway's node, so that the
   ///                 gateway connects to it directly.
-  explicit visited_process(bool own_node) {
+  explicit proxied_process(bool own_node) {
     if (own_node)
       how.local = services;
     what.epoch = 1;
@@ -74,7 +74,7 @@ struct visited_process : forwarder_fixture {
     return {std::move(c), std::move(app), std::move(head)};
   }
 
-  void await_no_visits() {
+  void await_no_requests() {
     await([this] { return what.in_flight->load() == 0; });
   }
 
@@ -90,12 +90,12 @@ template <class F>
 void on_both_paths(F f) {
   for (auto own_node : {true, false}) {
     CAF_MESSAGE((own_node ? "on the own node" : "on another node"));
-    visited_process x{own_node};
+    proxied_process x{own_node};
     f(x);
   }
   CAF_MESSAGE("on another node, with TLS");
   tls_fixture cluster;
-  visited_process x{false};
+  proxied_process x{false};
   x.how.keys = cluster.keyring_with(cluster.worker);
   f(x);
 }

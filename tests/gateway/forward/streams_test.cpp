@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-using open_stream = visited_process::visit;
+using open_stream = proxied_process::visit;
 
 const std::string handshake = "Connection: keep-alive, Upgrade\r\n"
                               "Upgrade: websocket\r\n"
@@ -27,14 +27,14 @@ const std::string switching = "HTTP/1.1 101 Switching Protocols\r\n"
 
 const std::string restart{forward::restart_frame};
 
-open_stream open_websocket(visited_process& x) {
+open_stream open_websocket(proxied_process& x) {
   auto ends = x.arrive("GET", handshake);
   ends.app->send(switching);
   CAF_REQUIRE(ends.client->read_head().status == 101);
   return ends;
 }
 
-open_stream open_events(visited_process& x) {
+open_stream open_events(proxied_process& x) {
   auto ends = x.arrive("GET", "\r\n");
   ends.app->send("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n"
                  "Transfer-Encoding: chunked\r\n\r\n");
@@ -50,7 +50,7 @@ bool arrives_unchanged(http_socket& from, http_socket& to,
 } // namespace
 
 CAF_TEST(a WebSocket passes its handshake and what follows it at once) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     auto [client, app, head] = x.arrive("GET", handshake + "early");
     CAF_CHECK(mentions(head, "connection: Upgrade\r\nupgrade: websocket\r\n"));
@@ -68,7 +68,7 @@ CAF_TEST(a WebSocket passes its handshake and what follows it at once) {
 }
 
 CAF_TEST(a WebSocket carries much in both directions at a time) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     auto ends = open_websocket(x);
     std::string payload;
@@ -83,7 +83,7 @@ CAF_TEST(a WebSocket carries much in both directions at a time) {
 }
 
 CAF_TEST(either end closes a WebSocket after its last words) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     for (auto client_ends : {true, false}) {
       auto ends = open_websocket(x);
@@ -93,14 +93,14 @@ CAF_TEST(either end closes a WebSocket after its last words) {
       leaves.reset();
       CAF_CHECK(stays->take(3) == "bye");
       CAF_CHECK(stays->is_closed());
-      x.await_no_visits();
+      x.await_no_requests();
     }
     CAF_CHECK(x.counts().failures == 0u);
   });
 }
 
 CAF_TEST(a process may decline a WebSocket) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     auto ends = x.arrive("GET", handshake);
     ends.app->send(plain("who are you", 403));
@@ -109,7 +109,7 @@ CAF_TEST(a process may decline a WebSocket) {
 }
 
 CAF_TEST(streams stay open in a silence that ends other requests) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.set_timeout(400);
     x.limits.idle = x.limits.body = x.limits.write = 400ms;
     x.begin();
@@ -126,7 +126,7 @@ CAF_TEST(streams stay open in a silence that ends other requests) {
 }
 
 CAF_TEST(for a client that would not reconnect events are a plain answer) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.how.clients_reconnect = false;
     x.set_timeout(400);
     x.begin();
@@ -137,7 +137,7 @@ CAF_TEST(for a client that would not reconnect events are a plain answer) {
 }
 
 CAF_TEST(a process that leaves has its streams ended properly) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     auto socket = open_websocket(x);
     auto events = open_events(x);
@@ -152,13 +152,13 @@ CAF_TEST(a process that leaves has its streams ended properly) {
     CAF_CHECK(socket.client->is_closed());
     other.app->send(plain("in time"));
     CAF_CHECK(other.client->read().body == "in time");
-    x.await_no_visits();
+    x.await_no_requests();
     CAF_CHECK(x.counts().failures == 0u);
   });
 }
 
 CAF_TEST(the close frame waits for the end of a frame but not for ever) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     auto quick = open_websocket(x);
     auto stuck = open_websocket(x);
@@ -174,12 +174,12 @@ CAF_TEST(the close frame waits for the end of a frame but not for ever) {
     CAF_CHECK(quick.client->take(6) == "lf" + restart);
     CAF_CHECK(quick.client->is_closed());
     CAF_CHECK(stuck.client->is_closed());
-    x.await_no_visits();
+    x.await_no_requests();
   });
 }
 
 CAF_TEST(a gateway that pauses or stops ends its streams properly) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     for (auto stops : {false, true}) {
       auto socket = open_websocket(x);
@@ -191,14 +191,14 @@ CAF_TEST(a gateway that pauses or stops ends its streams properly) {
       socket.client.reset();
       events.client.reset();
       over.get();
-      x.await_no_visits();
+      x.await_no_requests();
       x.server->resume();
     }
   });
 }
 
 CAF_TEST(a stream ends when the service has lost its place) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.begin();
     auto socket = open_websocket(x);
     x.place({x.address()}, 1, proto::SERVICE_UNHEALTHY);
@@ -220,7 +220,7 @@ CAF_TEST(a thousand long polls and a thousand WebSockets block nobody) {
   if (n < 1'000)
     skip_part("the limit of open files allows only " + std::to_string(n)
               + " of the thousand idle connections");
-  on_both_paths([n](visited_process& x) {
+  on_both_paths([n](proxied_process& x) {
     x.limits.connections = 3 * n;
     x.set_timeout(600'000);
     x.begin();
@@ -236,6 +236,6 @@ CAF_TEST(a thousand long polls and a thousand WebSockets block nobody) {
     CAF_CHECK(x.counts().held == 0u);
     for (auto& ends : idle)
       ends.client.reset();
-    x.await_no_visits();
+    x.await_no_requests();
   });
 }

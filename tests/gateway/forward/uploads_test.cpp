@@ -18,7 +18,7 @@ const std::string chunked_header = "Transfer-Encoding: chunked\r\n\r\n";
 
 /// Starts a gateway that streams bodies above 1,000 bytes, for a service that
 /// accepts at most *max_body* bytes.
-void begin_with_limit(visited_process& x, uint64_t max_body) {
+void begin_with_limit(proxied_process& x, uint64_t max_body) {
   x.limits.body_bytes = 1'000;
   x.spec.set_max_body(max_body);
   x.begin();
@@ -48,7 +48,7 @@ size_t take_chunks(http_socket& from, size_t n) {
 } // namespace
 
 CAF_TEST(an upload reaches the process before it is complete) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     begin_with_limit(x, 5'000);
     auto [client, app, head] = x.arrive("PUT", with_length(5'000) + "first");
     CAF_CHECK(mentions(head, "content-length: 5000\r\n"));
@@ -65,7 +65,7 @@ CAF_TEST(an upload reaches the process before it is complete) {
 }
 
 CAF_TEST(chunks are joined while they are few and streamed beyond that) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     begin_with_limit(x, 5'000);
     auto few = x.arrive("POST", chunked_header + chunk_of(1'000) + "0\r\n\r\n");
     CAF_CHECK(mentions(few.head, "content-length: 1000\r\n"));
@@ -81,7 +81,7 @@ CAF_TEST(chunks are joined while they are few and streamed beyond that) {
 }
 
 CAF_TEST(a body above the limit is refused and never looks complete) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     begin_with_limit(x, 5'000);
     CAF_CHECK(x.send("PUT", with_length(5'001))->read().status == 413);
     auto ends = x.arrive("POST", chunked_header + chunk_of(5'000));
@@ -89,18 +89,18 @@ CAF_TEST(a body above the limit is refused and never looks complete) {
     ends.client->send(chunk_of(1) + "0\r\n\r\n");
     CAF_CHECK(ends.client->read().status == 413);
     CAF_CHECK(ends.app->is_closed());
-    x.await_no_visits();
+    x.await_no_requests();
   });
 }
 
 CAF_TEST(the limit of a service may be below that of the gateway) {
-  visited_process x{true};
+  proxied_process x{true};
   begin_with_limit(x, 10);
   CAF_CHECK(x.client().ask("PUT", "/s/svc/", "eleven byte").status == 413);
 }
 
 CAF_TEST(a held upload is invited only when a process takes it) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.spec.set_held(proto::HELD_ON_DISK);
     x.how.store = std::make_shared<fake_held_store>();
     begin_with_limit(x, 5'000);
@@ -122,7 +122,7 @@ CAF_TEST(a held upload is invited only when a process takes it) {
 }
 
 CAF_TEST(an upload that has begun is never sent again) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.spec.set_idempotent(true);
     begin_with_limit(x, 5'000);
     auto ends = x.arrive("PUT", with_length(5'000) + "first");
@@ -135,7 +135,7 @@ CAF_TEST(an upload that has begun is never sent again) {
 
 CAF_TEST(an early answer reaches a client that first sends everything) {
   std::string body(huge_bytes, 'b');
-  on_both_paths([&](visited_process& x) {
+  on_both_paths([&](proxied_process& x) {
     begin_with_limit(x, huge_bytes);
     for (auto hangs_up : {true, false}) {
       auto ends = x.arrive("PUT", with_length(huge_bytes));
@@ -153,7 +153,7 @@ CAF_TEST(an early answer reaches a client that first sends everything) {
 }
 
 CAF_TEST(an answer may flow while its upload does) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     begin_with_limit(x, 5'000);
     auto ends = x.arrive("POST", with_length(2'000) + "first");
     ends.app->send("HTTP/1.1 200 OK\r\n" + chunked_header + chunk_of(1));
@@ -167,7 +167,7 @@ CAF_TEST(an answer may flow while its upload does) {
 }
 
 CAF_TEST(a slow client is no timeout of the process but a full buffer is) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.set_timeout(400);
     begin_with_limit(x, huge_bytes);
     auto slow = x.arrive("PUT", with_length(2'000));
@@ -182,27 +182,27 @@ CAF_TEST(a slow client is no timeout of the process but a full buffer is) {
 }
 
 CAF_TEST(an upload that stalls does not count against the process) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     x.set_timeout(100);
     x.limits.body = 300ms;
     begin_with_limit(x, 5'000);
     auto ends = x.arrive("PUT", with_length(2'000) + "begun");
     ends.app->take(5);
     CAF_CHECK(ends.app->is_closed());
-    x.await_no_visits();
+    x.await_no_requests();
     CAF_CHECK(x.what.answers->timeouts() == 0u);
   });
 }
 
 CAF_TEST(a client that leaves ends its upload) {
-  on_both_paths([](visited_process& x) {
+  on_both_paths([](proxied_process& x) {
     begin_with_limit(x, 5'000);
     for (size_t n : {5, 2'000}) {
       auto ends = x.arrive("PUT", with_length(2'000) + std::string(n, 'b'));
       ends.app->take(n);
       ends.client.reset();
       CAF_CHECK(ends.app->is_closed());
-      x.await_no_visits();
+      x.await_no_requests();
     }
   });
 }

@@ -39,8 +39,8 @@ struct fixture {
     CAF_CHECK_EQUAL(found, value);
   }
 
-  api::cluster_numbers numbers;
-  size_t max_subjects = api::most_subjects;
+  api::cluster_metric_data numbers;
+  size_t max_subjects = api::max_metric_subjects;
 };
 
 proto::Reply groups(const std::string& cluster, const std::string& shard) {

@@ -34,7 +34,7 @@ class FleetCluster(SecureCluster):
     def task(self, name):
         return json.loads(self.ask("task", "--json", name))
 
-    def await_no_trace(self):
+    def await_fleet_forgotten(self):
         """Waits until all fleet workers are forgotten, and checks that none of their credentials is left."""
         eventually(lambda: all(x.get("manager") for x in self.rows("nodes").values()), "all are forgotten", pause=0.3)
         assert {x["holder"]["kind"] for x in self.rows("tls", "list").values()} == {"MANAGER", "FLEET"}

@@ -67,7 +67,7 @@ def leaving(*place):
         eventually(lambda: x.task(task)["state"] == "WAITING", "it is given up", pause=0.2)
         await_clean_exit(x.join(file, worker_slots=2, worker_lifetime="10s"))
         await_clean_exit(x.join(file, worker_slots=2, worker_idle_exit="3s"))
-        x.await_no_trace()
+        x.await_fleet_forgotten()
         assert x.task(task)["state"] == "SUCCEEDED" and x.ask("logs", task) == "attempt 3\n"
 
 

@@ -92,7 +92,7 @@ def run(binary, folder):
         for node in alive:
             reclaim(node, killed)
         began = time.monotonic()
-        x.await_no_trace()
+        x.await_fleet_forgotten()
         print(f"{WORKERS} workers came and went, {len(killed)} by a kill; {time.monotonic() - began:.0f} s after the "
               "last, no node or credential of them is left, and status --check passes")
         check_ledgers(x, ledgers, killed)

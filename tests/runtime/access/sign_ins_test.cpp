@@ -22,14 +22,14 @@ CAF_TEST(a sign - in follows its own credential) {
   proto::CredentialRow row;
   *row.mutable_holder() = asked.holder();
   row.set_expires_ms(9'000);
-  follow_credentials(tokens, {row}, {});
+  reconcile_sign_ins(tokens, {row}, {});
   CAF_CHECK(tokens.at(0).expires_ms() == 9'000);
   CAF_MESSAGE("an earlier credential of that name is no longer trusted");
   row.set_is_revoked(true);
   row.mutable_holder()->set_since_ms(4);
-  follow_credentials(tokens, {row}, {});
+  reconcile_sign_ins(tokens, {row}, {});
   CAF_CHECK(tokens.size() == 1);
   row.mutable_holder()->set_since_ms(5);
-  follow_credentials(tokens, {row}, {});
+  reconcile_sign_ins(tokens, {row}, {});
   CAF_CHECK(tokens.empty());
 }

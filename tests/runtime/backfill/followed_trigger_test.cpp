@@ -33,7 +33,7 @@ std::string choice(const std::vector<proto::Trigger>& xs,
   auto x = choose_trigger("p/f", xs, named);
   if (!x)
     return x.error().message;
-  return x.value().is_made_up ? "daily" : x.value().trigger.name();
+  return x.value().is_synthetic ? "daily" : x.value().trigger.name();
 }
 
 } // namespace

@@ -12,8 +12,8 @@ namespace {
 struct fixture {
   fixture() {
     aut.take(one, a);
-    aut.line_up(one, c);
-    aut.line_up(one, b);
+    aut.enqueue_run(one, c);
+    aut.enqueue_run(one, b);
   }
 
   run_places aut;
@@ -41,13 +41,13 @@ CAF_TEST(a run that steps aside comes back to its position) {
   aut.step_aside(one, b);
   CAF_CHECK(aut.next(one) == c);
   CAF_CHECK(aut.runs(one).contains(b));
-  aut.line_up(one, b);
+  aut.enqueue_run(one, b);
   CAF_CHECK(aut.next(one) == b);
 }
 
 CAF_TEST(a run with a higher limit passes those that cannot begin) {
   task_id d{1, 1, 4};
-  aut.line_up({"p/f", 2}, d);
+  aut.enqueue_run({"p/f", 2}, d);
   CAF_CHECK(aut.next(one) == d);
 }
 

@@ -25,7 +25,7 @@ struct fixture {
 CAF_TEST_FIXTURE_SCOPE(disk_watch_tests, fixture)
 
 CAF_TEST(a slow disk is named but keeps the lead) {
-  for (auto i = 0u; i < disk_watch::slow_writes; ++i) {
+  for (auto i = 0u; i < disk_watch::slow_write_count; ++i) {
     CAF_CHECK(aut.troubles(now).empty());
     write(200ms);
     aut.end_write("shard-0", false, now); // A heartbeat needs no sync.
@@ -40,7 +40,7 @@ CAF_TEST(a slow disk is named but keeps the lead) {
 CAF_TEST(a hung write shows while it hangs) {
   aut.begin_write("shard-0", now);
   CAF_CHECK(aut.is_fit(now += 1s));
-  CAF_CHECK(!aut.is_fit(now += disk_watch::hung_write));
+  CAF_CHECK(!aut.is_fit(now += disk_watch::hung_write_time));
   CAF_CHECK_EQUAL(aut.health(now), proto::DiskSpace::FAILING);
   aut.end_write("shard-0", true, now);
   CAF_CHECK(aut.troubles(now).empty());

@@ -12,9 +12,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto away = node_prospect::away;
-constexpr auto crashed = node_prospect::crashed;
-constexpr auto written_off = node_prospect::written_off;
+constexpr auto away = silent_node_status::away;
+constexpr auto crashed = silent_node_status::crashed;
+constexpr auto written_off = silent_node_status::written_off;
 
 struct fixture {
   /// Returns an entry of the node list whose state changed *ago* in the past.
@@ -25,11 +25,11 @@ struct fixture {
 
   silence weigh(std::chrono::milliseconds unheard, const node_entry& x) {
     seen.unheard = unheard;
-    return weigh_silence(seen, &x, limits);
+    return effective_silence(seen, &x, limits);
   }
 
   patience_limits limits;
-  seen_silence seen{7, 0ms, false, 1'800'000'000'000, 5'000'000};
+  observed_silence seen{7, 0ms, false, 1'800'000'000'000, 5'000'000};
 };
 
 } // namespace
@@ -102,9 +102,9 @@ CAF_TEST(a drain ends the wait if it is overdue or came during the silence) {
 }
 
 CAF_TEST(nobody waits for an unlisted node or a command that ends with it) {
-  CAF_CHECK(weigh_silence(seen, nullptr, limits).node == written_off);
+  CAF_CHECK(effective_silence(seen, nullptr, limits).node == written_off);
   seen.has_list = false;
-  CAF_CHECK(weigh_silence(seen, nullptr, limits).node == away);
+  CAF_CHECK(effective_silence(seen, nullptr, limits).node == away);
   seen.ends_with_node = true;
   CAF_CHECK(weigh(1s, row(node_state::healthy, 1h)).node == written_off);
 }

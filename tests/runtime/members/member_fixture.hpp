@@ -33,13 +33,13 @@ enum class reach {
 /// Three users, who each own a task, a service and a tree. The caller ann and
 /// her colleague bo are in the product "vision"; cy is in the product "text".
 struct member_fixture {
-  enum whose_object : size_t { own, colleague, foreign };
+  enum object_owner : size_t { own, colleague, foreign };
 
   static constexpr std::array owners{"ann", "bo", "cy"};
 
   static constexpr std::array products{"vision", "vision", "text"};
 
-  static bool reaches(reach x, whose_object whose) {
+  static bool reaches(reach x, object_owner whose) {
     return x == reach::anything || (x == reach::products && whose != foreign)
            || (x == reach::own && whose == own);
   }
@@ -63,7 +63,7 @@ struct member_fixture {
   /// Replaces the placeholders TASK, SERVICE, PRODUCT and TREE with the objects
   /// of the user *x*, and SPEC with an encoded task spec that has this tree as
   /// input.
-  static std::string fill(std::string text, whose_object x) {
+  static std::string fill(std::string text, object_owner x) {
     proto::TaskSpec spec;
     spec.mutable_exec()->mutable_files()->add_inputs()->set_tree(tree_of(x));
     std::string encoded;

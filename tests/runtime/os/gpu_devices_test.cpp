@@ -49,7 +49,7 @@ CAF_TEST(GPUs are those of the environment or else of a driver) {
 CAF_TEST(a command gets the variables of one vendor) {
   auto shown = [](const std::vector<std::string>& devices, bool is_amd) {
     proto::StartCommand x;
-    show_gpus(devices, is_amd, x);
+    set_visible_gpus(devices, is_amd, x);
     std::string out;
     for (auto& y : x.environment())
       out += y.name().substr(0, 1) + '=' + y.value() + ' ';

@@ -32,19 +32,20 @@ struct fixture {
     return out;
   }
 
-  std::vector<planned_room> plan(const room_need& need) {
+  std::vector<planned_preemption> plan(const unmet_demand& need) {
     holdings held;
     for (auto& x : attempts)
       held[x.key.task.product] += x.size;
     shares.set_capacity(total);
     shares.report(worker, held);
-    return plan_moves({need}, attempts, shares,
-                      [this](auto, auto&) { return std::optional{idle()}; });
+    return choose_preemptions({need}, attempts, shares, [this](auto, auto&) {
+      return std::optional{idle()};
+    });
   }
 
   /// Returns the sequence numbers of the tasks that are preempted for *need*,
   /// concatenated.
-  std::string moves(const room_need& need) {
+  std::string moves(const unmet_demand& need) {
     std::string out;
     for (auto& x : plan(need))
       for (auto& key : x.moves)
@@ -65,7 +66,7 @@ CAF_TEST_FIXTURE_SCOPE(move_plan_tests, fixture)
 
 CAF_TEST(as many move as the share and the need call for) {
   fill(1, 4);
-  attempts[0].stake_ms = 9;
+  attempts[0].lost_work_ms = 9;
   CAF_CHECK(moves({2, 1, 1}) == "2");
   CAF_CHECK(moves({2, 1, 1, 0, 16}) == "23");
   attempts[1].is_leaving = true;
@@ -111,7 +112,7 @@ CAF_TEST(tasks that never end stop moving each other) {
     std::mt19937 rng{seed};
     auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
     attempts.clear();
-    std::vector<room_need> waiting(14);
+    std::vector<unmet_demand> waiting(14);
     for (auto& x : waiting)
       x = {1 + below(3),
            1,

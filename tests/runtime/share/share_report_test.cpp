@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-proto::ExplainReply explained(const share_facts& x) {
+proto::ExplainReply explained(const fair_share_info& x) {
   proto::ExplainReply out;
   out.add_lines("busy");
   explain_share(x, 1'000'000, out);
@@ -36,7 +36,7 @@ backlog_watch after_arrivals(int64_t at_first, int64_t each_second) {
 } // namespace
 
 CAF_TEST(a wait is explained by share and cap) {
-  share_facts x{"p", {}, {3, 2'048}, {8, 8'192}, 2};
+  fair_share_info x{"p", {}, {3, 2'048}, {8, 8'192}, 2};
   CAF_CHECK(explained(x).lines(1)
             == "product p has share 1, and holds 3 of 8 slots, 2 GiB of 8 GiB");
   x.limits.set_max_slots(4);
@@ -47,7 +47,7 @@ CAF_TEST(a wait is explained by share and cap) {
 }
 
 CAF_TEST(a product is noted when it has long had nothing) {
-  share_facts x{"p", {}, {}, 8, 1, 600'000, 50};
+  fair_share_info x{"p", {}, {}, 8, 1, 600'000, 50};
   CAF_CHECK(explained(x).concerns().empty());
   x.unchanged_ms = 70'000;
   CAF_CHECK(explained(x).concerns().at(0).since_ms() == 930'000);

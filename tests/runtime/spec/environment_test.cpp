@@ -45,11 +45,11 @@ CAF_TEST(only new forms of a name need new nodes) {
 CAF_TEST(only indentation that breaks a script is doubted) {
   for (auto* x : {"  #!/bin/python3\n  print(1)", " cat <<END\n a\n END\n",
                   "cat <<-'E'\n  E\n"})
-    CAF_CHECK(!doubt_indentation(x).empty());
+    CAF_CHECK(!indentation_warning(x).empty());
   for (auto* x :
        {"#!/bin/python3\n  # a\nif 1:\n  pass", " cat <<E\r\n E\r\nE\r\n",
         "cat <<-E\n\tE\n", "cat <<<fi\n  fi\n"})
-    CAF_CHECK_EQUAL(doubt_indentation(x), "");
+    CAF_CHECK_EQUAL(indentation_warning(x), "");
 }
 
 CAF_TEST(a value may be several segments of a path) {

@@ -22,7 +22,7 @@ proto::TaskSpec spec_from(const std::string& json) {
 
 std::string work_of(const std::string& json) {
   auto x = spec_from(json);
-  keep_only_work(x);
+  keep_only_result_fields(x);
   return to_json(x);
 }
 

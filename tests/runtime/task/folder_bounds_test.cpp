@@ -29,7 +29,7 @@ struct fixture {
 
   std::vector<kept_folder> all;
   folder_bounds bounds{1h, 100, 50, 4};
-  disk_room disk{10'000, 5'000};
+  disk_capacity disk{10'000, 5'000};
   int64_t now_ms = 0;
 };
 

@@ -20,10 +20,10 @@ proto::CommandExited exited(uint64_t measured, uint64_t largest_process) {
 } // namespace
 
 CAF_TEST(slow measurements are repeated less often) {
-  CAF_CHECK(pause_after_measuring(1ms, true) == 100ms);
-  CAF_CHECK(pause_after_measuring(1ms, false) == 1s);
-  CAF_CHECK(pause_after_measuring(50ms, true) == 500ms);
-  CAF_CHECK(pause_after_measuring(50ms, false) == 5s);
+  CAF_CHECK(delay_after_measuring(1ms, true) == 100ms);
+  CAF_CHECK(delay_after_measuring(1ms, false) == 1s);
+  CAF_CHECK(delay_after_measuring(50ms, true) == 500ms);
+  CAF_CHECK(delay_after_measuring(50ms, false) == 5s);
 }
 
 CAF_TEST(the kernel knows of peaks between measurements) {

@@ -23,7 +23,7 @@ std::optional<proto::LogReply> read_from(uint64_t offset, bool has_ended,
   x.set_data(data);
   proto::LogRequest what;
   what.set_offset(offset);
-  return read_kept(x, what, has_ended);
+  return read_kept_output(x, what, has_ended);
 }
 
 } // namespace
@@ -54,7 +54,7 @@ CAF_TEST(the line is the error and not what follows it) {
     {"Errors:\n  row 7\n", "row 7"},
   };
   for (auto& [output, line] : samples) {
-    auto found = telling_line(output);
+    auto found = error_summary_line(output);
     CAF_CHECK_EQUAL(found, line);
   }
 }
@@ -67,7 +67,7 @@ CAF_TEST(any bytes give a short line of text) {
     std::string output(rng() % 600, 'x');
     for (auto& c : output)
       c = letters[rng() % (i % 2 == 0 ? letters.size() : 3)];
-    auto line = telling_line(output);
+    auto line = error_summary_line(output);
     are_plain &= is_valid_utf8(line) && line.size() <= 300
                  && line.find_first_of("\x1b\a\r\n") == line.npos;
   }

@@ -116,7 +116,7 @@ public:
         run(node);
       for (auto i = 0; step(); ++i)
         demand(i < 10, "the planner comes to rest");
-      least_serving = std::min(least_serving, serving().size());
+      min_serving = std::min(min_serving, serving().size());
     }
   }
 
@@ -200,7 +200,7 @@ public:
   /// Programs that have been removed from the disks.
   std::set<std::string> missing;
   /// The lowest number of ready instances since a test last set this field.
-  size_t least_serving = 0;
+  size_t min_serving = 0;
 
 private:
   static proto::ServiceStatus status_of(const process& x) {

@@ -33,7 +33,7 @@ struct fixture : deploy_world {
 
   void begin_with(const proto::ServiceSpec& spec) {
     CAF_REQUIRE(deploys(spec));
-    least_serving = serving().size();
+    min_serving = serving().size();
     starts.clear();
   }
 
@@ -73,7 +73,7 @@ CAF_TEST(each instance must prove a revision before the next is replaced) {
   CAF_CHECK_EQUAL(text, "revision 2 runs, 3 of 3 ready");
   CAF_CHECK(programs() == "v2 v2 v2");
   CAF_CHECK(instance_nodes() == before);
-  CAF_CHECK_EQUAL(least_serving, 2u);
+  CAF_CHECK_EQUAL(min_serving, 2u);
   CAF_CHECK(row().previous().spec().command(0) == "v1");
   CAF_CHECK(has_event("service-deployed: service web runs revision 2"));
 }
@@ -89,7 +89,7 @@ CAF_TEST(a revision that fails costs one start of one instance) {
     CAF_CHECK_EQUAL(starts[program], 1);
   }
   CAF_CHECK(instance_nodes() == before);
-  CAF_CHECK_EQUAL(least_serving, 2u);
+  CAF_CHECK_EQUAL(min_serving, 2u);
   CAF_CHECK(row().failed().revision() == 4);
   CAF_CHECK(has_event("service-failed: service web/0 failed on node a: exit"));
   CAF_CHECK(
@@ -125,7 +125,7 @@ CAF_TEST(an instance that turns unhealthy after its proof holds up the rest) {
   CAF_CHECK(!deploys(web("tires", 2, true)));
   pass(5s);
   CAF_CHECK(programs() == "v1 v1");
-  CAF_CHECK_EQUAL(least_serving, 1u);
+  CAF_CHECK_EQUAL(min_serving, 1u);
 }
 
 CAF_TEST(with sticky clients the proof begins when the old instance leaves) {
@@ -182,7 +182,7 @@ CAF_TEST(a move of one instance fails with its successor) {
   missing.clear();
   pass(10s);
   CAF_CHECK(instance_nodes() == "aa");
-  CAF_CHECK_EQUAL(least_serving, 2u);
+  CAF_CHECK_EQUAL(min_serving, 2u);
 }
 
 CAF_TEST(a first revision that fails is reported and repaired at once) {
@@ -211,7 +211,7 @@ CAF_TEST(with overlap every instance serves through every deploy) {
   pass(10s);
   CAF_CHECK_EQUAL(starts["v2"], 4);
   CAF_CHECK(instance_nodes() == before);
-  CAF_CHECK_EQUAL(least_serving, 2u);
+  CAF_CHECK_EQUAL(min_serving, 2u);
 }
 
 CAF_TEST(an instance stays if its successor fails) {
@@ -221,7 +221,7 @@ CAF_TEST(an instance stays if its successor fails) {
   pass(30s);
   CAF_CHECK_EQUAL(starts["v1"], 1);
   CAF_CHECK(row().places(0).renewal() == proto::NO_RENEWAL);
-  CAF_CHECK_EQUAL(least_serving, 1u);
+  CAF_CHECK_EQUAL(min_serving, 1u);
 }
 
 CAF_TEST(an instance at its limit does not wait for the others) {
@@ -250,7 +250,7 @@ CAF_TEST(instances that a revision adds never start with the old one) {
   begin_with(web("v1", 1));
   CAF_CHECK(deploys(web("v2", 3)));
   CAF_CHECK_EQUAL(starts["v1"], 0);
-  CAF_CHECK_EQUAL(least_serving, 1u);
+  CAF_CHECK_EQUAL(min_serving, 1u);
 }
 
 CAF_TEST(a rollback during a deploy replaces only what was replaced) {
@@ -294,7 +294,7 @@ CAF_TEST(a revision that no node can run leaves the old one alone) {
   apply(x);
   pass(20s);
   CAF_CHECK(row().places(0).warning().starts_with("revision 2 waits: no"));
-  CAF_CHECK_EQUAL(least_serving, 1u);
+  CAF_CHECK_EQUAL(min_serving, 1u);
   crash(0);
   pass(5s);
   CAF_CHECK(programs() == "v1");

@@ -11,13 +11,13 @@ CAF_TEST_FIXTURE_SCOPE(instance_limits_tests, wear::fixture)
 CAF_TEST(a limit that an instance began below holds in a cooldown) {
   add_node("w1", false);
   remember("w1", "web", proto::REGENERATED, 1'000'000);
-  CAF_CHECK(pauses_with(full(100), 7) == "0 5 10 20 40 60 60 ");
+  CAF_CHECK(regeneration_intervals(full(100), 7) == "0 5 10 20 40 60 60 ");
   CAF_CHECK_EQUAL(all.back().cause(), proto::LIMIT);
 }
 
 CAF_TEST(an instance that starts above its limit rests longer each time) {
   add_node("w1", false);
-  CAF_CHECK(pauses_with(full(2'000), 4) == "0 600 1200 2400 ");
+  CAF_CHECK(regeneration_intervals(full(2'000), 4) == "0 600 1200 2400 ");
 }
 
 CAF_TEST(an instance that hangs after each start rests longer each time) {
@@ -27,7 +27,8 @@ CAF_TEST(an instance that hangs after each start rests longer each time) {
   x.set_value(31);
   x.set_limit(30);
   x.set_worn(true);
-  CAF_CHECK(pauses_with(x, 10) == "0 5 40 50 70 110 190 350 630 630 ");
+  CAF_CHECK(regeneration_intervals(x, 10)
+            == "0 5 40 50 70 110 190 350 630 630 ");
   CAF_CHECK_EQUAL(all.back().reason(), "it has not answered for 31s");
 }
 
@@ -50,13 +51,13 @@ CAF_TEST(a late report of an epoch that was replaced begins nothing) {
 
 CAF_TEST(memory that grows again and again must show that it does not stop) {
   add_node("w1", false);
-  CAF_CHECK(pauses_with(growing(), 3) == "0 600 never");
+  CAF_CHECK(regeneration_intervals(growing(), 3) == "0 600 never");
   auto near = growing();
   near.set_value(910);
   near.set_left_s(9 * 3'600);
   all.back().set_ended_ms(0);
-  CAF_CHECK(pauses_with(near, 1) == "0 ");
-  CAF_CHECK(pauses_with(growing(), 9).ends_with("600 600 never"));
+  CAF_CHECK(regeneration_intervals(near, 1) == "0 ");
+  CAF_CHECK(regeneration_intervals(growing(), 9).ends_with("600 600 never"));
   CAF_CHECK_EQUAL(all.size(), 11u);
 }
 

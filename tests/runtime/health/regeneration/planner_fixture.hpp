@@ -89,7 +89,7 @@ struct fixture {
   /// Regenerates web/0 up to *times* times, each as soon as the policy allows.
   /// Returns the intervals in seconds, ending in "never" if one exceeds an
   /// hour.
-  std::string pauses_with(const proto::Vital& x, int times) {
+  std::string regeneration_intervals(const proto::Vital& x, int times) {
     std::string out;
     for (int64_t now_ms = 1'000'000, last_ms = now_ms; times > 0;
          now_ms += 1'000) {
