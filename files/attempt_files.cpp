@@ -29,7 +29,7 @@ constexpr int64_t clock_slack_ms = 500;
 
 constexpr std::string_view missing_output_text = "the command did not write ";
 
-constexpr auto others_text = "; and others cannot be stored: ";
+constexpr auto other_files_failed_text = "; and others cannot be stored: ";
 
 result<manifest> merge_inputs(const file_access& how,
                               const proto::ExecPayload& exec) {
@@ -160,6 +160,8 @@ std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
   return xs;
 }
 
+/// Stores *xs* as the attempt's outputs; if together they exceed the store's
+/// limits, stores all but the largest files, and still returns the error.
 result<> store_what_fits(const file_access& how, const attempt_context& at,
                          const std::vector<scanned_file>& xs) {
   // Try a single request first. A store in a bucket rejects it, and so do older
@@ -326,14 +328,15 @@ result<> store_outputs(const file_access& how, const attempt_context& at,
                 : store_with_checkpoint_credit(how, at, scan.value().files);
   if (missing.empty() || (!done && may_pass(done.error())))
     return done;
-  return error{ec::invalid_argument,
-               std::string{missing_output_text} + missing
-                 + (done ? "" : others_text + done.error().message)};
+  return error{
+    ec::invalid_argument,
+    std::string{missing_output_text} + missing
+      + (done ? "" : other_files_failed_text + done.error().message)};
 }
 
 bool left_outputs_unstored(const error& x) {
   return !is_missing_output(x)
-         || x.message.find(others_text) != std::string::npos;
+         || x.message.find(other_files_failed_text) != std::string::npos;
 }
 
 bool is_missing_output(const error& x) {

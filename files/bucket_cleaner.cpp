@@ -22,7 +22,7 @@ namespace {
 
 constexpr auto marks_folder = "marks/";
 
-int64_t marks_now_ms() {
+int64_t wall_time_for_marks_ms() {
   using namespace std::chrono;
   return duration_cast<milliseconds>(system_clock::now().time_since_epoch())
     .count();
@@ -32,13 +32,14 @@ std::string key_of_mark(const proto::Bucket& bucket, const std::string& name) {
   return s3::folder_of(bucket) + marks_folder + name;
 }
 
-const proto::Bucket& bucket_in(const proto::FilesHead& head, uint32_t number) {
+const proto::Bucket& bucket_by_number(const proto::FilesHead& head,
+                                      uint32_t number) {
   return head.buckets(static_cast<int>(number - 1));
 }
 
 /// Returns whether this cluster's folder in a bucket may not exist yet.
 bool is_unused(const proto::FilesHead& head, uint32_t number) {
-  return bucket_in(head, number).owner() == head.owner()
+  return bucket_by_number(head, number).owner() == head.owner()
          && (head.bucket_bytes() == 0
              || std::ranges::count(head.marks(), number,
                                    &proto::BucketMark::bucket)
@@ -64,7 +65,8 @@ result<sorted_marks> read_marks(const file_access& how,
   auto state = query_store(how, {});
   if (!state)
     return state.error();
-  return sort_marks(names, state.value().head(), number, marks_now_ms());
+  return sort_marks(names, state.value().head(), number,
+                    wall_time_for_marks_ms());
 }
 
 result<> replace_mark(const file_access& how, const proto::Bucket& bucket,
@@ -92,8 +94,8 @@ result<> replace_mark(const file_access& how, const proto::Bucket& bucket,
   return done ? s3::run_calls(calls, how.keys, how.is_cancelled) : done;
 }
 
-result<> check_sole_user(const file_access& how, const proto::Bucket& bucket,
-                         uint32_t number) {
+result<> check_no_other_cluster(const file_access& how,
+                                const proto::Bucket& bucket, uint32_t number) {
   auto found = read_marks(how, bucket, number);
   if (!found)
     return found.error();
@@ -144,7 +146,8 @@ result<> clean_bucket(const file_access& how, const proto::Bucket& bucket,
     auto page = s3::list_keys(bucket, token, {}, how.keys, how.is_cancelled);
     // Check after listing: any cluster that wrote these keys had written its
     // mark by then.
-    auto okay = page ? check_sole_user(how, bucket, number) : page.error();
+    auto okay
+      = page ? check_no_other_cluster(how, bucket, number) : page.error();
     if (!okay)
       return okay;
     for (auto& keys : in_batches(page.value().keys, max_message_objects))
@@ -170,21 +173,24 @@ mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
   std::random_device source;
   for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
        ++number) {
-    if (!is_wanted(bucket_in(head, number)))
+    if (!is_wanted(bucket_by_number(head, number)))
       continue;
     proto::BucketMark mark;
     mark.set_bucket(number);
-    mark.set_name(mark_name(head, number, marks_now_ms() + lasts.count(),
+    mark.set_name(mark_name(head, number,
+                            wall_time_for_marks_ms() + lasts.count(),
                             std::uniform_int_distribution<uint64_t>{}(source)));
     auto okay = is_unused(head, number)
-                  ? s3::create_store(bucket_in(head, number))
+                  ? s3::create_store(bucket_by_number(head, number))
                   : ok();
     if (okay)
-      okay = replace_mark(how, bucket_in(head, number), std::move(mark));
+      okay = replace_mark(how, bucket_by_number(head, number), std::move(mark));
     if (!okay)
       out = okay;
-    else if (bucket_in(head, number).owner() == head.owner())
-      if (okay = check_sole_user(how, bucket_in(head, number), number); !okay)
+    else if (bucket_by_number(head, number).owner() == head.owner())
+      if (okay
+          = check_no_other_cluster(how, bucket_by_number(head, number), number);
+          !okay)
         out = okay;
   }
   return out;
@@ -195,11 +201,12 @@ result<> delete_erased(const file_access& how, const proto::FilesHead& head,
   std::map<uint32_t, std::vector<std::string>> keys;
   for (auto& x : xs)
     if (std::cmp_less_equal(x.bucket(), head.buckets_size())
-        && bucket_in(head, x.bucket()).owner() == head.owner())
-      keys[x.bucket()].push_back(s3::key_of(bucket_in(head, x.bucket()), x));
+        && bucket_by_number(head, x.bucket()).owner() == head.owner())
+      keys[x.bucket()].push_back(
+        s3::key_of(bucket_by_number(head, x.bucket()), x));
   for (auto& [number, some] : keys) {
-    auto& bucket = bucket_in(head, number);
-    auto okay = check_sole_user(how, bucket, number);
+    auto& bucket = bucket_by_number(head, number);
+    auto okay = check_no_other_cluster(how, bucket, number);
     if (okay)
       okay = delete_orphans(how, bucket, some, head.least_ticket_ms());
     if (!okay)
@@ -223,7 +230,7 @@ result<> clean_buckets(const file_access& how, bool includes_former_folders) {
   // An abandoned bucket must not prevent cleaning the others.
   for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
        ++number) {
-    auto& bucket = bucket_in(head, number);
+    auto& bucket = bucket_by_number(head, number);
     if (bucket.owner() != head.owner()
         && !(includes_former_folders && keeps_marks))
       continue;

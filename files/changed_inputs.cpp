@@ -31,8 +31,8 @@ bool is_in_excluded(const proto::TaskFiles& files, std::filesystem::path path) {
   return false;
 }
 
-result<manifest> read_merged(const file_access& how,
-                             const std::vector<std::string>& trees) {
+result<manifest> read_merged_manifest(const file_access& how,
+                                      const std::vector<std::string>& trees) {
   auto all = read_manifests(how, trees);
   if (!all)
     return all.error();
@@ -43,7 +43,7 @@ result<manifest> read_merged(const file_access& how,
   return out;
 }
 
-std::string name_paths(std::vector<std::string> xs) {
+std::string format_path_list(std::vector<std::string> xs) {
   for (auto& x : xs)
     x = in_quotes(x);
   return some_names(xs);
@@ -92,8 +92,8 @@ result<manifest> read_updated_checkpoint(const file_access& how,
   auto now = copied_trees(files);
   if (x.info().resume().empty() || std::ranges::equal(old, now))
     return std::move(out);
-  auto before = read_merged(how, {old.begin(), old.end()});
-  auto after = before ? read_merged(how, now) : before.error();
+  auto before = read_merged_manifest(how, {old.begin(), old.end()});
+  auto after = before ? read_merged_manifest(how, now) : before.error();
   if (!after)
     return after.error();
   auto patterns = covered_patterns(x.info(), files);
@@ -102,7 +102,7 @@ result<manifest> read_updated_checkpoint(const file_access& how,
     [&](auto& path) { return is_covered_input(files, patterns, path); }, out);
   if (!done.conflicts.empty())
     return error{ec::conflict,
-                 std::string{conflict_text} + name_paths(done.conflicts)
+                 std::string{conflict_text} + format_path_list(done.conflicts)
                    + "; send the old version, or drop the checkpoint with "
                      "'coppice retry --fresh'"};
   updated = std::move(done.updated);
@@ -130,7 +130,7 @@ result<> check_new_inputs(const file_access& how, proto::CheckpointHead x,
   if (is_of_older_worker && !updated.empty())
     return error{ec::conflict,
                  "an older version has saved its checkpoint, so "
-                   + name_paths(updated)
+                   + format_path_list(updated)
                    + " cannot be replaced in it; to drop the checkpoint, use "
                      "'coppice retry --fresh'"};
   return ok();

@@ -60,7 +60,7 @@ bool chunk_cache::evict_until_free(uint64_t bytes) {
 
 chunk_cache::turn
 chunk_cache::await_turn(const std::function<bool()>& is_cancelled) {
-  turn out{fetching_, std::defer_lock};
+  turn out{fetch_mutex_, std::defer_lock};
   while (!is_cancelled() && !out.try_lock_for(std::chrono::milliseconds{50}))
     continue;
   return out;
@@ -88,10 +88,10 @@ void chunk_cache::put_manifest(const std::string& tree,
 bool chunk_cache::touch(const std::string& id) {
   std::lock_guard guard{lock_};
   load();
-  auto place = places_.find(id);
-  if (place != places_.end())
+  auto place = position_by_id_.find(id);
+  if (place != position_by_id_.end())
     order_.splice(order_.end(), order_, place->second);
-  return place != places_.end();
+  return place != position_by_id_.end();
 }
 
 void chunk_cache::load() {
@@ -108,17 +108,18 @@ void chunk_cache::load() {
 }
 
 void chunk_cache::add(const std::string& id, uint64_t size) {
-  if (places_.contains(id))
+  if (position_by_id_.contains(id))
     return;
   auto blocks = (size + disk_block_bytes - 1) / disk_block_bytes;
-  places_[id] = order_.insert(order_.end(), {id, blocks * disk_block_bytes});
+  position_by_id_[id]
+    = order_.insert(order_.end(), {id, blocks * disk_block_bytes});
   bytes_ += order_.back().bytes;
   while (bytes_ > max_bytes_)
     erase(std::string{order_.front().id});
 }
 
 void chunk_cache::erase(const std::string& id) {
-  auto place = places_.extract(id);
+  auto place = position_by_id_.extract(id);
   if (!place)
     return;
   std::error_code ignored;

@@ -28,6 +28,7 @@ inline constexpr uint64_t disk_block_bytes = 4'096;
 /// Thread-safe.
 class chunk_cache {
 public:
+  /// The exclusive right to fetch chunks into the cache.
   using turn = std::unique_lock<std::timed_mutex>;
 
   /// Does not access the disk until the cache is first used.
@@ -94,7 +95,7 @@ private:
   /// Free disk space that new objects must leave; see `keep_free`.
   std::atomic<uint64_t> floor_ = 0;
 
-  std::timed_mutex fetching_;
+  std::timed_mutex fetch_mutex_;
 
   /// Guards the members below.
   std::mutex lock_;
@@ -104,7 +105,7 @@ private:
   /// Least recently used first.
   std::list<entry> order_;
 
-  std::map<std::string, std::list<entry>::iterator> places_;
+  std::map<std::string, std::list<entry>::iterator> position_by_id_;
 
   uint64_t bytes_ = 0;
 

@@ -45,7 +45,7 @@ result<uint32_t> mark_group(const file_access& how, const std::string& group,
   }
 }
 
-result<tree_marks> mark_all(const file_access& how) {
+result<tree_marks> mark_trees_of_all_groups(const file_access& how) {
   tree_marks out;
   auto shards = mark_group(how, cluster_group, out);
   if (!shards)
@@ -98,8 +98,9 @@ result<> expire_tickets(const file_access& how, store_state& began) {
   return change_store(how, std::move(x));
 }
 
-result<> sweep_kind(const file_access& how, object_kind kind,
-                    const tree_marks& marks, const store_state& began) {
+result<> sweep_objects_of_kind(const file_access& how, object_kind kind,
+                               const tree_marks& marks,
+                               const store_state& began) {
   proto::SweepFilesRequest request;
   request.set_loose_after(std::string(1, static_cast<char>(kind)));
   for (;;) {
@@ -131,13 +132,15 @@ result<> collect_files(const file_access& how) {
   auto began = read_store(how);
   if (!began)
     return began.error();
-  auto marks = mark_all(how);
+  auto marks = mark_trees_of_all_groups(how);
   if (!marks)
     return marks.error();
   if (auto okay = expire_tickets(how, began.value()); !okay)
     return okay;
   for (auto kind : {object_kind::tree, object_kind::page, object_kind::chunk})
-    if (auto okay = sweep_kind(how, kind, marks.value(), began.value()); !okay)
+    if (auto okay
+        = sweep_objects_of_kind(how, kind, marks.value(), began.value());
+        !okay)
       return okay;
   return ok();
 }

@@ -25,6 +25,7 @@ using file_request_sender
 /// How a client or node reaches the file store. All functions that take it
 /// block, and resume where they stopped if they are retried after an error.
 struct file_access {
+  /// Sends requests to the managers and returns their replies.
   file_request_sender ask;
   /// The option `files.keys`. Without it, managers relay what is in buckets.
   std::filesystem::path keys{};

@@ -23,7 +23,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-bool is_left_out(const scan_rules& rules, const std::string& name) {
+bool is_excluded_by_rules(const scan_rules& rules, const std::string& name) {
   return std::ranges::any_of(rules.excludes,
                              [&](auto& x) { return is_excluded(x, name); });
 }
@@ -108,7 +108,8 @@ public:
   }
 
 private:
-  static error unreadable(const file_source& x, const std::string& why) {
+  static error unreadable_source_error(const file_source& x,
+                                       const std::string& why) {
     return {ec::invalid_argument, "cannot read "
                                     + in_quotes(x.name.empty() ? "." : x.name)
                                     + ": " + why};
@@ -117,7 +118,7 @@ private:
   /// Skips *x* with a warning, or fails if the user named it explicitly.
   result<> leave_out(const file_source& x, const std::string& why) {
     if (!x.is_match)
-      return unreadable(x, why);
+      return unreadable_source_error(x, why);
     out_.warnings.push_back(in_quotes(x.name) + " is left out: " + why);
     return ok();
   }
@@ -130,11 +131,11 @@ private:
       if (auto okay = add({i->path(), std::move(name), true}, false); !okay)
         return okay;
     }
-    return err ? result<>{unreadable(x, err.message())} : ok();
+    return err ? result<>{unreadable_source_error(x, err.message())} : ok();
   }
 
   result<> add(const file_source& x, bool follows) {
-    if (x.is_match && is_left_out(rules_, x.name)) {
+    if (x.is_match && is_excluded_by_rules(rules_, x.name)) {
       out_.excluded.push_back(x.name);
       auto means_folder
         = [&](auto& y) { return y.ends_with('/') || !is_excluded(y, x.name); };
@@ -151,12 +152,12 @@ private:
     if ((follows ? ::stat : ::lstat)(x.from.c_str(), &info) != 0)
       return follows && (errno == ENOENT || errno == ELOOP)
                ? leave_out(x, std::strerror(errno))
-               : unreadable(x, std::strerror(errno));
+               : unreadable_source_error(x, std::strerror(errno));
     if (x.is_match && rules_.ignores
         && rules_.ignores(x, S_ISDIR(info.st_mode)))
       return ok();
     if (rules_.owner && info.st_uid != *rules_.owner)
-      return unreadable(x, "it does not belong to worker.user");
+      return unreadable_source_error(x, "it does not belong to worker.user");
     if (out_.files.size() >= max_manifest_entries)
       return too_many_files();
     proto::FileEntry entry;
@@ -186,7 +187,7 @@ private:
     std::error_code err;
     auto target = fs::read_symlink(x.from, err);
     if (err)
-      return unreadable(x, err.message());
+      return unreadable_source_error(x, err.message());
     if (rules_.top)
       target = target_in_tree(x, target, *rules_.top);
     out.set_kind(proto::FileEntry::LINK);
@@ -256,7 +257,7 @@ std::vector<file_source> find_sources(const fs::path& base,
     return {source(literal)};
   std::vector<file_source> out;
   for (auto& path : expand_wildcards(without_wildcards(start).append(pattern)))
-    if (auto x = source(path); !is_left_out(rules, x.name)
+    if (auto x = source(path); !is_excluded_by_rules(rules, x.name)
                                && !path.ends_with("/.")
                                && !path.ends_with("/.."))
       out.push_back({std::move(x.from), std::move(x.name), true});

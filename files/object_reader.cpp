@@ -41,8 +41,8 @@ bool is_read_directly(const proto::ReadFilesRequest& asked,
   return folder.empty() ? asked.is_direct() : folder == asked.folder();
 }
 
-result<s3::call> call_to_get(const proto::ReadFilesReply& from,
-                             const proto::FileObject& x) {
+result<s3::call> make_bucket_get_call(const proto::ReadFilesReply& from,
+                                      const proto::FileObject& x) {
   if (x.bucket() > static_cast<uint32_t>(from.head().buckets_size()))
     return unexpected_store_reply();
   auto& bucket = from.head().buckets(static_cast<int>(x.bucket() - 1));
@@ -70,7 +70,7 @@ public:
     for (auto& [id, data] : xs_)
       add_range(id, 0, 0);
     while (!ranges_.empty())
-      if (auto okay = ask_for_ranges(); !okay)
+      if (auto okay = fetch_queued_ranges(); !okay)
         return okay;
     if (auto okay = s3::run_calls(calls_, how_.keys, how_.is_cancelled); !okay)
       return okay;
@@ -91,7 +91,7 @@ private:
     x.set_offset(static_cast<uint32_t>(offset));
   }
 
-  result<> ask_for_ranges() {
+  result<> fetch_queued_ranges() {
     auto asked = std::exchange(ranges_, {});
     auto replies = ask_all(how_, asked);
     if (!replies)
@@ -123,7 +123,7 @@ private:
         || range.offset() + x.data().size() > x.size())
       return object_is_damaged(range.id());
     if (is_read_directly(blank_, response.head(), x)) {
-      auto call = call_to_get(response, x);
+      auto call = make_bucket_get_call(response, x);
       if (!call)
         return call.error();
       calls_.push_back(std::move(call.value()));
@@ -314,7 +314,7 @@ result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
     } else if (object.bucket() == 0) {
       object.mutable_data()->resize(std::min<size_t>(n, object.data().size()));
     } else if (n > 0 && calls.size() < max_relayed_calls) {
-      auto call = call_to_get(reply, object);
+      auto call = make_bucket_get_call(reply, object);
       if (!call)
         return call.error();
       call.value().range

@@ -48,9 +48,9 @@ result<object_writer> object_writer::open(const file_access& how) {
 result<> object_writer::put(std::vector<proto::FileObject> xs) {
   // Touch the objects uploaded so far, so that they are not collected. Nothing
   // refers to them until the upload ends, which may take long.
-  if (clock::now() - kept_at_
+  if (clock::now() - last_touched_at_
       > std::chrono::milliseconds{terms_.grace_ms() / 2}) {
-    kept_at_ = clock::now();
+    last_touched_at_ = clock::now();
     if (auto asked = touch(kept_); !asked)
       return asked.error();
   }

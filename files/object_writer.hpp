@@ -75,7 +75,7 @@ private:
 
   /// Ids of all objects of this upload, and when they were last touched.
   std::vector<std::string> kept_;
-  clock::time_point kept_at_ = clock::now();
+  clock::time_point last_touched_at_ = clock::now();
 
   uint64_t sent_bytes_ = 0;
 };

@@ -32,7 +32,7 @@ constexpr auto settling_time = std::chrono::milliseconds{20};
 /// contents.
 constexpr int64_t mapped_lag_ms = 60'000;
 
-constexpr int max_captures = 5;
+constexpr int max_capture_tries = 5;
 
 /// Disk space that the copies leave to the commands.
 constexpr uint64_t spare_bytes = uint64_t{64} << 20;
@@ -101,7 +101,7 @@ result<> resume_files::check_fit(const file_access& how,
   auto found = scan(adds_outputs);
   // A running command may remove what is being scanned.
   for (auto i = 1;
-       i < max_captures && !found && !is_beyond_limits(found.error()); ++i)
+       i < max_capture_tries && !found && !is_beyond_limits(found.error()); ++i)
     found = scan(adds_outputs);
   if (!found)
     return found.error().message.ends_with(std::strerror(ENOENT))
@@ -184,8 +184,8 @@ result<resume_files::listing> resume_files::scan(bool adds_outputs) const {
 result<resume_files::listing> resume_files::capture(const command_freezer& hold,
                                                     capture_rules rules) {
   auto out = copy_snapshot(hold, rules);
-  for (auto i = 1; i < max_captures && !out && out.error().code == ec::conflict;
-       ++i)
+  for (auto i = 1;
+       i < max_capture_tries && !out && out.error().code == ec::conflict; ++i)
     out = copy_snapshot(hold, rules);
   if (std::error_code ignored; !out)
     std::filesystem::remove_all(copies_, ignored);

@@ -33,7 +33,7 @@ public:
   output_walk(const file_access& how, std::string_view pattern,
               pattern_start start, const output_sink& overflow)
     : how_(how),
-      overflow_(overflow),
+      overflow_sink_(overflow),
       pattern_(pattern),
       start_(start),
       is_matched_(tidy_path(pattern).empty()) {
@@ -108,15 +108,15 @@ private:
     folders_.clear();
     unread_files_ = 0;
     if (out_.files.size()
-        <= (overflow_ ? manifest_batch_entries : max_manifest_entries))
+        <= (overflow_sink_ ? manifest_batch_entries : max_manifest_entries))
       return ok();
-    if (!overflow_)
+    if (!overflow_sink_)
       return too_many_files();
     // Keep one file, to show that the result was not empty.
     sort_manifest(out_.files);
     auto batch = std::exchange(out_.files, {out_.files.back()});
     batch.pop_back();
-    return overflow_(std::move(batch));
+    return overflow_sink_(std::move(batch));
   }
 
   void take(const std::string& folder, proto::FileEntry& x) {
@@ -130,7 +130,7 @@ private:
   }
 
   const file_access& how_;
-  const output_sink& overflow_;
+  const output_sink& overflow_sink_;
   std::string_view pattern_;
   pattern_start start_;
   /// Folder and id of each task whose parts have not been queried yet.
@@ -143,8 +143,8 @@ private:
   task_outputs out_;
 };
 
-result<> split_by_files(const file_access& how, const manifest& xs,
-                        proto::Split& out) {
+result<> make_one_item_per_file(const file_access& how, const manifest& xs,
+                                proto::Split& out) {
   for (auto& x : xs)
     if (x.kind() == proto::FileEntry::FILE)
       out.add_items(x.path());
@@ -195,6 +195,7 @@ result<> check_all_pieces(const file_access& how, const mixed_job& job,
                  + "outputs, and have not stored " + in_quotes(output)};
 }
 
+/// Resolves an input of *job* that refers to the outputs of another job.
 result<> gather_input(const file_access& how, proto::FileInput& x,
                       proto::TaskSpec& job) {
   auto found = x.job_id().empty() // That job has not run.
@@ -224,7 +225,8 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
   if (!tree)
     return tree.error();
   x.set_tree(tree.value());
-  return x.is_split() ? split_by_files(how, files, *job.mutable_split()) : ok();
+  return x.is_split() ? make_one_item_per_file(how, files, *job.mutable_split())
+                      : ok();
 }
 
 } // namespace

@@ -48,7 +48,7 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
   else if (kind_
            == transfer_kind::outputs) // A fenced attempt may get a new lease.
     is_repeated = may_pass(why) || why.code == ec::fenced;
-  else if (is_last_)
+  else if (is_final_checkpoint_)
     is_repeated
       = may_pass(why) && now < *stuck_since_ + last_checkpoint_timeout;
   else

@@ -24,7 +24,7 @@ public:
   ///                ended.
   explicit transfer_retries(transfer_kind kind, bool is_last = false)
     : kind_(kind),
-      is_last_(is_last) {
+      is_final_checkpoint_(is_last) {
     // nop
   }
 
@@ -45,7 +45,7 @@ public:
 private:
   transfer_kind kind_;
 
-  bool is_last_;
+  bool is_final_checkpoint_;
 
   uint64_t max_bytes_done_ = 0;
 

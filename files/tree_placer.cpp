@@ -89,7 +89,7 @@ private:
     int first = 0;
   };
 
-  result<entry_place> place_of(const proto::FileEntry& x) {
+  result<entry_place> locate_entry(const proto::FileEntry& x) {
     if (!is_inner_path(x.path()))
       return error{ec::corrupt_store,
                    in_quotes(x.path()) + " is no valid path"};
@@ -106,7 +106,7 @@ private:
   /// Creates a folder or link, or records which chunks of a file must be
   /// fetched.
   result<> begin(const proto::FileEntry& x) {
-    auto place = place_of(x);
+    auto place = locate_entry(x);
     if (!place)
       return place.error();
     auto& [dir, name, draft] = place.value();
@@ -154,7 +154,7 @@ private:
 
   result<> write_file(const open_file& what) {
     auto& x = *what.entry;
-    auto place = place_of(x);
+    auto place = locate_entry(x);
     if (!place)
       return place.error();
     auto* draft = place.value().draft.c_str();
@@ -186,7 +186,7 @@ private:
   }
 
   result<std::string> next_chunk() {
-    if (taken_ == fetched_.size()) {
+    if (next_fetched_index_ == fetched_.size()) {
       how_.on_progress(done_bytes_, all_bytes_);
       batch_room room{{max_message_objects, 4 * size_t{large_chunk_bytes}}};
       std::vector<std::string> ids;
@@ -201,9 +201,9 @@ private:
       if (!read)
         return read.error();
       fetched_ = std::move(read.value());
-      taken_ = 0;
+      next_fetched_index_ = 0;
     }
-    return std::move(fetched_[taken_++]);
+    return std::move(fetched_[next_fetched_index_++]);
   }
 
   const file_access& how_;
@@ -217,7 +217,7 @@ private:
   std::vector<std::pair<const proto::FileEntry*, int>> wanted_;
   size_t next_ = 0;
   std::vector<std::string> fetched_;
-  size_t taken_ = 0;
+  size_t next_fetched_index_ = 0;
 };
 
 } // namespace

@@ -97,7 +97,7 @@ private:
         && out.id() == head.chunks[offset_ / chunk_bytes_])
       return out;
     head.is_rewritten = true;
-    return changed(x);
+    return file_changed_error(x);
   }
 
   void open(const std::filesystem::path& path) {
@@ -105,7 +105,7 @@ private:
     file_ = unique_fd{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
   }
 
-  static error changed(const scanned_file& x) {
+  static error file_changed_error(const scanned_file& x) {
     return {ec::conflict,
             in_quotes(x.entry.path()) + " changed while it was read"};
   }
@@ -127,7 +127,7 @@ private:
         || (stamp_of(info) != x.stamp
             && !has_only_grown(x, stamp_of(info),
                                offset_ + n == x.entry.size())))
-      return changed(x);
+      return file_changed_error(x);
     return data;
   }
 

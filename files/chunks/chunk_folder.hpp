@@ -95,6 +95,7 @@ private:
     std::set<uint64_t> misses;
   };
 
+  /// Returns the path of the temporary file for one upload of a chunk.
   std::filesystem::path draft_of(const std::string& id, uint64_t upload) const;
 
   result<> write_draft(const std::filesystem::path& draft, uint32_t offset,

@@ -43,6 +43,7 @@ public:
 private:
   using row_list = std::vector<proto::FileObject>;
 
+  /// Returns a page of the chunks whose numbers are above *number*.
   result<proto::SweepFilesReply> rows_after(uint64_t number) const;
 
   /// Restarts the check of all chunks if a local chunk has disappeared, or a
@@ -82,6 +83,7 @@ private:
 
   /// Size of the missing chunks from `complete_to_` up to `counted_to_`.
   uint64_t missing_bytes_ = 0;
+  /// Number of the last chunk that was considered for `missing_bytes_`.
   uint64_t counted_to_ = 0;
 
   /// Why the last round could not fetch missing chunks; empty if it could.
@@ -97,6 +99,7 @@ private:
   /// Number of connected peers in the previous round.
   size_t peers_ = 0;
 
+  /// Number of the last chunk that the scrub has visited.
   uint64_t scrubbed_to_ = 0;
 
   time_point scrub_at_;

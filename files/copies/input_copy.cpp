@@ -22,7 +22,8 @@ int64_t ctime_of(const struct stat& x) {
   return x.st_ctim.tv_sec * 1'000'000'000 + x.st_ctim.tv_nsec;
 }
 
-bool look_at(int dir, const std::string& path, struct stat& out) {
+bool stat_without_following(int dir, const std::string& path,
+                            struct stat& out) {
   return ::fstatat(dir, path.c_str(), &out, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH)
          == 0;
 }
@@ -46,7 +47,7 @@ struct stat_cursor {
   unique_fd dir{};
 };
 
-std::string folder_above(const std::string& path) {
+std::string containing_folder(const std::string& path) {
   auto slash = path.rfind('/');
   return path.substr(0, slash == path.npos ? 0 : slash);
 }
@@ -69,7 +70,7 @@ int64_t await_tick(int fd, int64_t time, std::chrono::nanoseconds timeout) {
   }
 }
 
-bool leads_to_entry(const manifest& xs, const std::string& folder) {
+bool has_entry_below(const manifest& xs, const std::string& folder) {
   auto first
     = std::ranges::lower_bound(xs, folder + '/', {}, &proto::FileEntry::path);
   return folder.empty()
@@ -96,21 +97,21 @@ bool input_copy::clean(target_folder& in, manifest_ptr wanted) {
   auto is_wanted = [&](const std::string& path, placed& x) {
     auto* before = std::exchange(x.entry, find_entry(*wanted_, path));
     return before ? x.entry && is_same_entry(*before, *x.entry)
-                  : !x.entry && leads_to_entry(*wanted_, path);
+                  : !x.entry && has_entry_below(*wanted_, path);
   };
   is_complete_ = former == wanted_;
   stat_cursor viewer{in.top()};
   // A folder comes before its contents.
   for (auto i = placed_.begin(); i != placed_.end();) {
     auto& [path, x] = *i;
-    auto has_folder = is_complete_ || placed_.contains(folder_above(path));
+    auto has_folder = is_complete_ || placed_.contains(containing_folder(path));
     if (has_folder && (former == wanted_ || is_wanted(path, x))
         && check(in, path, x, viewer.stat_path(path))) {
       ++i;
       continue;
     }
     if (has_folder)
-      touched_.insert(folder_above(path));
+      touched_.insert(containing_folder(path));
     is_complete_ = false;
     i = placed_.erase(i);
   }
@@ -150,7 +151,7 @@ bool input_copy::sweep(target_folder& in, const std::string& path) {
         || ::unlinkat(dir.value(), name.c_str(), 0) == 0)
       continue;
     remove_folder("/proc/self/fd/" + std::to_string(dir.value()) + '/' + name);
-    if (struct stat info{}; look_at(dir.value(), name, info))
+    if (struct stat info{}; stat_without_following(dir.value(), name, info))
       return false;
   }
   return errno == 0 && ::futimens(dir.value(), nullptr) == 0;
@@ -171,11 +172,11 @@ void input_copy::record(target_folder& in, std::chrono::nanoseconds timeout) {
     for (auto& x : *wanted_)
       if (placed_.try_emplace(x.path(), placed{&x}).second)
         for (auto path = x.path(); to_record.insert(path).second;)
-          path = folder_above(path);
+          path = containing_folder(path);
   int64_t latest = 0;
   for (auto& path : to_record) {
     auto& x = placed_[path];
-    if (!look_at(in.top(), path, x.info))
+    if (!stat_without_following(in.top(), path, x.info))
       x.info = {};
     if (S_ISDIR(x.info.st_mode))
       x.attributes = attributes_of(in, path);

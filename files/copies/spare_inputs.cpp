@@ -56,7 +56,7 @@ spare_inputs::find(uint64_t user, const manifest_ptr& wanted) {
       waited_ = {};
       return std::nullopt;
     }
-    returned_.wait_until(guard, until);
+    folder_returned_.wait_until(guard, until);
     waited_ += clock::now() - now;
   }
 }
@@ -89,7 +89,7 @@ void spare_inputs::take_back(const std::filesystem::path& path, bool is_free) {
     x.idle_since = clock::now();
     spare_.push_front(std::move(x));
   }
-  returned_.notify_all();
+  folder_returned_.notify_all();
 }
 
 void spare_inputs::prune(clock::duration age) {

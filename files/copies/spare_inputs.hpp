@@ -70,7 +70,7 @@ private:
   std::once_flag opened_;
   bool is_usable_ = false;
   std::mutex lock_;
-  std::condition_variable returned_;
+  std::condition_variable folder_returned_;
   /// Folders that attempts are using, by path.
   std::map<std::string, folder> lent_;
   /// Most recently returned first.

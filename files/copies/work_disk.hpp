@@ -64,6 +64,7 @@ private:
   const std::shared_ptr<chunk_cache> cache_;
   const std::shared_ptr<environment_shelf> readonly_inputs_;
   std::mutex lock_;
+  /// Bytes of disk space that each attempt has claimed.
   std::map<std::string, uint64_t> claims_;
   /// Sum of `claims_`.
   std::atomic<uint64_t> claimed_ = 0;

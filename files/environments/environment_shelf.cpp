@@ -21,7 +21,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int64_t failure_memory_ms = 600'000;
+constexpr int64_t build_failure_retention_ms = 600'000;
 
 /// An unused environment is not evicted for space within this time, so that the
 /// next piece of a job can find it.
@@ -79,8 +79,9 @@ bool remove_ready_mark(const fs::path& home) {
                                                  : errno == ENOENT;
 }
 
-result<fs::path> add_user(const fs::path& home, const ready_mark& mark,
-                          const fs::path& user) {
+result<fs::path> link_environment_user(const fs::path& home,
+                                       const ready_mark& mark,
+                                       const fs::path& user) {
   auto link = home / "users" / user.filename();
   if (::symlink(user.c_str(), link.c_str()) != 0
       && (errno != EEXIST || ::unlink(link.c_str()) != 0
@@ -103,7 +104,7 @@ result<fs::path> environment_shelf::obtain(const order& x) {
   }
   if (const ready_mark mark{home};
       !mark.folder.empty() && x.is_current(home / mark.folder / "env"))
-    return add_user(home, mark, x.user);
+    return link_environment_user(home, mark, x.user);
   busy_.insert(x.hash);
   auto last = failures_.extract(x.hash);
   guard.unlock();
@@ -114,7 +115,7 @@ result<fs::path> environment_shelf::obtain(const order& x) {
   busy_.erase(x.hash);
   changed_.notify_all();
   if (done)
-    return add_user(home, ready_mark{home}, x.user);
+    return link_environment_user(home, ready_mark{home}, x.user);
   if (is_known)
     failures_.insert(std::move(last));
   else if (!may_pass(done.error()))
@@ -199,7 +200,7 @@ void environment_shelf::prune(uint64_t wanted_bytes) {
   }
   std::lock_guard guard{lock_};
   std::erase_if(failures_, [&](auto& x) {
-    return now - x.second.at_ms > failure_memory_ms;
+    return now - x.second.at_ms > build_failure_retention_ms;
   });
 }
 

@@ -25,7 +25,7 @@ namespace coppice {
 
 namespace {
 
-constexpr auto accept_manifests
+constexpr auto manifest_accept_header
   = "Accept: application/vnd.oci.image.index.v1+json, "
     "application/vnd.oci.image.manifest.v1+json, "
     "application/vnd.docker.distribution.manifest.list.v2+json, "
@@ -63,13 +63,13 @@ size_t append_answer(char* bytes, size_t, size_t n, void* to) {
            : 0;
 }
 
-registry_response ask_registry(const s3::curl_library& curl,
-                               registry_method method, const std::string& url,
-                               const std::string& login,
-                               const std::string& token = {}) {
+registry_response
+send_registry_request(const s3::curl_library& curl, registry_method method,
+                      const std::string& url, const std::string& login,
+                      const std::string& token = {}) {
   registry_response out;
   auto* easy = curl.easy_init();
-  auto* headers = curl.slist_append(nullptr, accept_manifests);
+  auto* headers = curl.slist_append(nullptr, manifest_accept_header);
   if (!token.empty())
     headers = curl.slist_append(
       headers,
@@ -117,13 +117,13 @@ registry_response request_manifest(const s3::curl_library& curl,
                                    const std::string& login) {
   auto url
     = scheme + x.registry + "/v2/" + x.repository + "/manifests/" + x.version;
-  auto response = ask_registry(curl, method, url, "");
+  auto response = send_registry_request(curl, method, url, "");
   if (response.status != 401)
     return response;
   auto realm = challenge_value(response.head, "realm");
   if (!realm.starts_with("https://") && !realm.starts_with(scheme))
-    return ask_registry(curl, method, url, login);
-  response = ask_registry(
+    return send_registry_request(curl, method, url, login);
+  response = send_registry_request(
     curl, registry_method::get,
     realm + (realm.find('?') == realm.npos ? '?' : '&')
       + "scope=repository:" + x.repository + ":pull&service="
@@ -136,7 +136,7 @@ registry_response request_manifest(const s3::curl_library& curl,
   std::ignore
     = google::protobuf::util::JsonStringToMessage(response.body, &granted);
   auto& fields = *granted.mutable_fields();
-  return ask_registry(
+  return send_registry_request(
     curl, method, url, "",
     fields[fields.contains("token") ? "token" : "access_token"].string_value());
 }

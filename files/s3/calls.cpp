@@ -111,7 +111,7 @@ public:
     if (is_running_ || call_clock::now() < due_)
       return true;
     sent_ = 0;
-    why_[0] = '\0';
+    curl_error_buffer_[0] = '\0';
     call_.answer.clear();
     is_running_ = curl_.multi_add_handle(multi_, easy_) == CURLM_OK;
     return is_running_;
@@ -124,11 +124,12 @@ public:
     long status = 0;
     curl_.easy_getinfo(easy_, CURLINFO_RESPONSE_CODE, &status);
     // A server may refuse, and close, before it has read all data.
-    auto why
-      = code == CURLE_OK || status >= 300
-          ? read_failure(status, status >= 300 ? call_.answer : "")
-          : failure{"", why_[0] ? why_.data() : curl_.easy_strerror(code),
-                    code != CURLE_PEER_FAILED_VERIFICATION};
+    auto why = code == CURLE_OK || status >= 300
+                 ? read_failure(status, status >= 300 ? call_.answer : "")
+                 : failure{"",
+                           curl_error_buffer_[0] ? curl_error_buffer_.data()
+                                                 : curl_.easy_strerror(code),
+                           code != CURLE_PEER_FAILED_VERIFICATION};
     if (code == CURLE_PEER_FAILED_VERIFICATION)
       why.text += "; name a private CA as ca_bundle in files.keys";
     if (code == CURLE_SSL_CACERT_BADFILE)
@@ -136,7 +137,7 @@ public:
     call_.is_missing = why.code == "NoSuchKey" && call_.what != call::verb::put;
     if (call_.former
         && (call_.is_missing || (status >= 300 && !why.may_pass))) {
-      is_at_former_ = true;
+      uses_former_address_ = true;
       call_.bucket = *std::exchange(call_.former, std::nullopt);
       set_target();
       return false;
@@ -146,7 +147,7 @@ public:
     if (!why.may_pass || ++tries_ == max_call_tries)
       return error{ec::unreachable,
                    "S3 at " + url_of(call_.bucket) + ": " + why.text
-                     + (is_at_former_
+                     + (uses_former_address_
                           ? "; that is a former address, and the present one "
                             "lacks the object, so copy the bucket there"
                           : "")};
@@ -182,7 +183,7 @@ private:
     set(CURLOPT_CONNECTTIMEOUT, stall_timeout_seconds);
     set(CURLOPT_LOW_SPEED_TIME, stall_timeout_seconds);
     set(CURLOPT_LOW_SPEED_LIMIT, 1L);
-    set(CURLOPT_ERRORBUFFER, why_.data());
+    set(CURLOPT_ERRORBUFFER, curl_error_buffer_.data());
     if (call_.what == call::verb::remove)
       set(CURLOPT_CUSTOMREQUEST, "DELETE");
     if (!call_.range.empty())
@@ -235,12 +236,12 @@ private:
   call& call_;
   CURL* easy_;
   curl_slist* headers_ = nullptr;
-  std::array<char, CURL_ERROR_SIZE> why_{};
+  std::array<char, CURL_ERROR_SIZE> curl_error_buffer_{};
   size_t sent_ = 0;
   int tries_ = 0;
   call_clock::time_point due_{};
   bool is_running_ = false;
-  bool is_at_former_ = false;
+  bool uses_former_address_ = false;
 };
 
 /// Advances all transfers, and erases the finished ones.

@@ -61,7 +61,7 @@ std::string query_value(std::string_view text) {
   return out;
 }
 
-std::string bare_value(std::string text) {
+std::string trim_and_unquote(std::string text) {
   boost::algorithm::trim(text);
   if (text.size() > 1 && text.front() == text.back()
       && (text.front() == '"' || text.front() == '\''))
@@ -78,11 +78,12 @@ result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
   for (std::string line; std::getline(lines, line);) {
     boost::algorithm::trim(line);
     if (line.starts_with('[') && line.ends_with(']'))
-      section = bare_value(line.substr(1, line.size() - 2));
+      section = trim_and_unquote(line.substr(1, line.size() - 2));
     auto equals = std::min(line.find('='), line.size());
-    auto key
-      = boost::algorithm::to_lower_copy(bare_value(line.substr(0, equals)));
-    auto value = bare_value(line.substr(std::min(equals + 1, line.size())));
+    auto key = boost::algorithm::to_lower_copy(
+      trim_and_unquote(line.substr(0, equals)));
+    auto value
+      = trim_and_unquote(line.substr(std::min(equals + 1, line.size())));
     if (key == "aws_access_key_id")
       sections[section].id = value;
     else if (key == "aws_secret_access_key")

@@ -32,23 +32,24 @@ result<> as_store_error(const result<>& x) {
   return error{ec::unreachable, "files.store: " + x.error().message};
 }
 
-fs::path home_of(const proto::Bucket& x) {
+fs::path cluster_folder_of(const proto::Bucket& x) {
   return fs::path{x.folder()} / x.owner();
 }
 
 /// Checks that the cluster's folder is accessible. Only then does a missing
 /// file count as lost.
 result<> check_home(const proto::Bucket& x) {
-  if (::access(home_of(x).c_str(), X_OK) == 0)
+  if (::access(cluster_folder_of(x).c_str(), X_OK) == 0)
     return ok();
-  auto why = file_refusal(home_of(x), "cannot be used", errno);
+  auto why = file_refusal(cluster_folder_of(x), "cannot be used", errno);
   why.message += "; is the shared file system mounted on this node?";
   return why;
 }
 
 fs::path path_of_key(const call& x) {
   if (auto chunk = parse_key(x.bucket, x.target))
-    return home_of(x.bucket) / chunk->id().substr(1, 2) / chunk_name(*chunk);
+    return cluster_folder_of(x.bucket) / chunk->id().substr(1, 2)
+           / chunk_name(*chunk);
   return fs::path{x.bucket.folder()} / x.target;
 }
 
@@ -72,7 +73,7 @@ result<> put_key(const call& x, const fs::path& path) {
   return done ? sync_file(file.get(), path) : done;
 }
 
-result<> get_key(call& x, const fs::path& path) {
+result<> read_file_for_call(call& x, const fs::path& path) {
   unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
   struct stat info {};
   if (!file || ::fstat(file.get(), &info) != 0) {
@@ -97,7 +98,7 @@ result<> get_key(call& x, const fs::path& path) {
 result<> run_folder_call(call& x, std::set<fs::path>& written) {
   auto path = path_of_key(x);
   if (x.what == call::verb::get)
-    return get_key(x, path);
+    return read_file_for_call(x, path);
   if (auto okay = check_home(x.bucket); !okay)
     return okay;
   if (x.what == call::verb::put) {
@@ -112,8 +113,9 @@ result<> run_folder_call(call& x, std::set<fs::path>& written) {
 } // namespace
 
 result<> create_store(const proto::Bucket& x) {
-  return x.folder().empty() ? ok()
-                            : as_store_error(make_durable_folder(home_of(x)));
+  return x.folder().empty()
+           ? ok()
+           : as_store_error(make_durable_folder(cluster_folder_of(x)));
 }
 
 result<> run_folder_calls(std::vector<call>& xs,
@@ -143,7 +145,8 @@ result<key_page> list_folder_keys(const proto::Bucket& bucket,
   do {
     std::array<char, 20> name{};
     std::snprintf(name.data(), name.size(), "%02lx", number++);
-    auto dir = home_of(bucket) / (within.empty() ? name.data() : within);
+    auto dir
+      = cluster_folder_of(bucket) / (within.empty() ? name.data() : within);
     std::error_code err;
     for (fs::directory_iterator i{dir, err}, end; !err && i != end;
          i.increment(err))
