@@ -23,7 +23,8 @@ bool is_large_chunk(const proto::FileObject& x) {
          && is_object_id(x.id(), object_kind::chunk);
 }
 
-bool is_acceptable(const proto::FileObject& x, const file_policy& policy) {
+bool is_acceptable_object(const proto::FileObject& x,
+                          const file_policy& policy) {
   auto is_sent_in_parts
     = policy.has_chunk_files && is_large_chunk(x) && x.data().empty();
   if (x.bucket() != 0 || is_sent_in_parts)
@@ -39,7 +40,7 @@ result<> check_objects(const proto::StoreFilesRequest& x,
     return error{ec::invalid_argument,
                  "one request names too many stored inputs"};
   for (auto& y : x.objects())
-    if (!is_acceptable(y, policy))
+    if (!is_acceptable_object(y, policy))
       return error{ec::invalid_argument,
                    "a chunk is too large, or was damaged on its way"};
   auto& product = x.uploader().product();
@@ -53,8 +54,9 @@ error needs_chunks_format(const char* what) {
               "managers' and cluster.upgrade_after"};
 }
 
-result<proto::StoreFilesCommand> command_to_store(proto::StoreFilesRequest x,
-                                                  const file_policy& policy) {
+result<proto::StoreFilesCommand>
+make_store_files_command(proto::StoreFilesRequest x,
+                         const file_policy& policy) {
   if (auto okay = check_objects(x, policy); !okay)
     return okay.error();
   proto::StoreFilesCommand out;
@@ -125,7 +127,8 @@ result<proto::Command> command_for_files(proto::Request x,
                                     ? checkpoint_grace_ms(sweep.grace_ms())
                                     : 0);
   } else {
-    auto store = command_to_store(std::move(*x.mutable_store_files()), policy);
+    auto store
+      = make_store_files_command(std::move(*x.mutable_store_files()), policy);
     if (!store)
       return store.error();
     out.mutable_store_files()->Swap(&store.value());

@@ -34,13 +34,13 @@ bool has_job_options(const proto::Flow& x) {
   return any_of(x.jobs(), &proto::FlowJob::has_options);
 }
 
-bool has_new_dates(const proto::DefinitionCommand& x) {
+bool uses_extended_date_syntax(const proto::DefinitionCommand& x) {
   auto computes = [](auto& y) { return has_date_arithmetic(y); };
   return any_schedule(x, has_extended_dates) || any_of(x.put(), computes)
          || any_of(x.put_triggers(), computes);
 }
 
-bool has_events_or_place(const proto::Schedule& x) {
+bool has_events_or_nodes(const proto::Schedule& x) {
   return x.on_size() > 0 || !x.where().empty()
          || x.needs() != proto::NODES_UNSPECIFIED;
 }
@@ -53,7 +53,7 @@ bool concerns_triggers(const proto::DefinitionCommand& x) {
          || x.handled_ms() != 0 || any_of(x.put(), &proto::Flow::has_trigger);
 }
 
-bool has_path_form(const proto::TaskSpec& x) {
+bool has_path_placeholder(const proto::TaskSpec& x) {
   return x.has_request()
          && any_of(cut_at_placeholders(x.request().path(), true),
                    &text_part::keeps_slashes);
@@ -103,7 +103,7 @@ constexpr format_row format_rows[] = {
   {.need = {fleets_format, "--setup or --image"},
    .in_task = [](auto& x) { return x.exec().has_runs_in(); }},
   {.need = {fleets_format, "{{NAME:path}}"},
-   .in_task = has_path_form},
+   .in_task = has_path_placeholder},
   {.need = {sharing_format, "--preemptible"},
    .in_task = [](auto& x) { return x.exec().preemptible(); }},
   {.need = {resume_format, "--resume, --stop-signal or --stop-timeout"},
@@ -130,9 +130,9 @@ constexpr format_row format_rows[] = {
    },
    .in_change = [](auto& x) { return any_of(x.put(), has_job_options); }},
   {.need = {scripts_format, "these forms of dates"},
-   .in_change = has_new_dates},
+   .in_change = uses_extended_date_syntax},
   {.need = {events_format, "triggers on events or on nodes"},
-   .in_change = [](auto& x) { return any_schedule(x, has_events_or_place); }},
+   .in_change = [](auto& x) { return any_schedule(x, has_events_or_nodes); }},
   {.need = {triggers_format, "triggers"},
    .in_change = concerns_triggers},
   {.need = {flows_format, "flows"},
@@ -151,7 +151,7 @@ static_assert(std::ranges::is_sorted(format_rows, std::ranges::greater{},
                                      [](auto& x) { return x.need.format; }),
               "the first row that applies must have the newest format");
 
-format_need first_need(const auto& applies) {
+format_need first_matching_format_need(const auto& applies) {
   auto row = std::ranges::find_if(format_rows, applies);
   return row == std::end(format_rows) ? format_need{} : row->need;
 }
@@ -159,21 +159,21 @@ format_need first_need(const auto& applies) {
 } // namespace
 
 format_need format_needed_by(const proto::TaskSpec& x) {
-  return first_need([&](const format_row& row) {
+  return first_matching_format_need([&](const format_row& row) {
     return row.in_task
            && (x.has_flow() ? any_spec(x, row.in_task) : row.in_task(x));
   });
 }
 
 format_need format_needed_by(const proto::DefinitionCommand& x) {
-  return first_need([&](const format_row& row) {
+  return first_matching_format_need([&](const format_row& row) {
     return (row.in_task && any_spec(x, row.in_task))
            || (row.in_change && row.in_change(x));
   });
 }
 
 format_need format_needed_by(const proto::ServiceSpec& x) {
-  return first_need(
+  return first_matching_format_need(
     [&](const format_row& row) { return row.in_service && row.in_service(x); });
 }
 

@@ -16,7 +16,7 @@ namespace {
 /// Minimum time between preemption plans. Each plan reads all leases, so the
 /// interval grows with their number.
 constexpr int64_t plan_interval_ms = 1'000;
-constexpr size_t leases_per_ms = 10;
+constexpr size_t leases_per_interval_ms = 10;
 
 /// A younger attempt is not preempted: it may soon end by itself, or may not be
 /// able to save a checkpoint yet.
@@ -40,7 +40,7 @@ move_book::find(const table_view& view, const lease_book& leases,
   next_plan_ms_
     = now_ms
       + std::max(plan_interval_ms,
-                 static_cast<int64_t>(leases.size() / leases_per_ms));
+                 static_cast<int64_t>(leases.size() / leases_per_interval_ms));
   // A preempted attempt has just ended. Skip one plan: another shard may have
   // used the freed resources without having updated its demand yet.
   if (std::erase_if(told_, [&](auto& x) { return !leases.find(x.first); }) > 0)

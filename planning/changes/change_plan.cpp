@@ -274,8 +274,9 @@ private:
   size_t part_bytes_ = 0;
 };
 
-result<change_target> find_allowed(const table_view& view,
-                                   const proto::ChangeRequest& request) {
+result<change_target>
+find_target_if_allowed(const table_view& view,
+                       const proto::ChangeRequest& request) {
   auto id = parse_task_id(request.id());
   auto x = id ? find_change_target(view, id.value()) : id.error();
   if (!x)
@@ -293,7 +294,7 @@ result<change_target> find_allowed(const table_view& view,
 result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
                                 const change_context& terms) {
   pin_start_time(*x.mutable_change()->mutable_values(), terms.date_ms);
-  auto target = find_allowed(view, x);
+  auto target = find_target_if_allowed(view, x);
   if (!target)
     return target.error();
   auto& task = target.value();
@@ -328,7 +329,7 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
 
 result<input_change> find_input_change(const table_view& view,
                                        const proto::ChangeRequest& x) {
-  auto target = find_allowed(view, x);
+  auto target = find_target_if_allowed(view, x);
   if (!target)
     return target.error();
   auto& task = target.value();

@@ -40,6 +40,7 @@ result<change_target> with_definition(const table_view& view, change_target x) {
   return x;
 }
 
+/// Finds a job or piece that has no row in the tables yet.
 result<change_target> find_without_row(const table_view& view,
                                        const task_id& id) {
   change_target out{id, {}, {}};

@@ -14,14 +14,14 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_end_note = 1'000;
+constexpr size_t max_end_note_bytes = 1'000;
 
-constexpr std::string_view lost_code = "result_lost";
+constexpr std::string_view result_lost_code = "result_lost";
 
-constexpr std::string_view lost_note = "(result lost) ";
+constexpr std::string_view result_lost_prefix = "(result lost) ";
 
 bool has_lost_result(const proto::RunEnd& x) {
-  return x.error().code() == lost_code;
+  return x.error().code() == result_lost_code;
 }
 
 std::string render_end(const proto::RunEnd& x, std::string_view prefix,
@@ -59,7 +59,7 @@ std::string render_end(const proto::RunEnd& x, std::string_view prefix,
 
 void mark_result_lost(proto::RunEnd& x, const std::string& why) {
   x.clear_result();
-  x.mutable_error()->set_code(std::string{lost_code});
+  x.mutable_error()->set_code(std::string{result_lost_code});
   x.mutable_error()->set_message(why);
 }
 
@@ -72,7 +72,7 @@ std::string data_of_end(const proto::RunEnd& x, const std::string& of,
     mark_result_lost(shorter, "it does not fit into the 16 KiB of an event");
   // Escapes make a text up to six times as long.
   auto& error = *shorter.mutable_error();
-  error.set_message(clean_utf8(error.message(), max_end_note));
+  error.set_message(clean_utf8(error.message(), max_end_note_bytes));
   return render_end(shorter, prefix, of);
 }
 
@@ -81,16 +81,16 @@ std::string note_of_end(const proto::RunEnd& x) {
   if (has_failed(x.state()) && !x.cause().text().empty())
     out = x.cause().text();
   else if (has_lost_result(x))
-    out.insert(0, lost_note);
-  else if (x.result().size() > max_end_note)
-    out.insert(0, std::string{lost_note}
+    out.insert(0, result_lost_prefix);
+  else if (x.result().size() > max_end_note_bytes)
+    out.insert(0, std::string{result_lost_prefix}
                     + "a node passes on at most 1000 bytes; it begins: ");
-  return clean_utf8(out, max_end_note);
+  return clean_utf8(out, max_end_note_bytes);
 }
 
 void set_result_from_note(proto::RunEnd& x, const std::string& note) {
-  if (note.starts_with(lost_note))
-    mark_result_lost(x, note.substr(lost_note.size()));
+  if (note.starts_with(result_lost_prefix))
+    mark_result_lost(x, note.substr(result_lost_prefix.size()));
   else
     x.set_result(note);
 }

@@ -48,7 +48,7 @@ bool has_paused_ancestor(const table_view& view, task_id id,
   return false;
 }
 
-proto::FinishCommand::Item end_as_late(const run_proposals& of) {
+proto::FinishCommand::Item make_too_late_end(const run_proposals& of) {
   // A node that starts triggers itself reports the error, not the reason.
   auto out = of.fail(proto::TOO_LATE, "too_late", "no job started in time");
   out.set_outcome(proto::SKIPPED);
@@ -349,7 +349,7 @@ void run_planner::plan_end(const table_view& view, const task_id& id,
   planned_end x;
   auto is_cancelled = run.row.cancel_requested();
   if (is_cancelled && run.row.reason() == proto::TOO_LATE && !run.row.in_run())
-    x.item = end_as_late(of);
+    x.item = make_too_late_end(of);
   else if (run.is_dropped && !is_cancelled)
     x.item = of.end_as(proto::SKIPPED, proto::OVERLAPPED);
   else if (run.fault && !is_cancelled)

@@ -180,6 +180,7 @@ private:
   /// Decides on jobs of one run.
   void plan(const table_view& view, const task_id& id, run_plan& out);
 
+  /// Plans to start or skip the jobs of *run* whose dependencies are decided.
   void plan_turns(const table_view& view, const task_id& id, live_run& run);
 
   /// Ends a run, or postpones that while too many ends are waiting.
@@ -203,8 +204,11 @@ private:
 
   // -- runs that have not begun (run_planner_waits.cpp) -----------------------
 
+  /// Records which limits on concurrent runs apply to *run*: its trigger's and
+  /// its flow's.
   static void set_places(const proto::FlowRun& x, live_run& run);
 
+  /// Returns whether every limit on concurrent runs admits *run*.
   bool has_places(const task_id& id, const live_run& run) const;
 
   /// Takes the places under concurrency limits for which the run is next in
@@ -215,6 +219,8 @@ private:
   /// Lets other runs overtake this one in the queues for its places.
   void step_aside(const task_id& id, const live_run& run);
 
+  /// Stops counting *run* against the limits on concurrent runs, and wakes the
+  /// runs that wait behind it.
   void leave_places(const task_id& id, live_run& run);
 
   /// Wakes the next run in line for each concurrency limit of *run*.

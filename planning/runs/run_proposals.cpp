@@ -25,7 +25,7 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_message = size_t{4} << 10;
+constexpr size_t max_job_error_bytes = size_t{4} << 10;
 
 /// Returns the error code of a task's last attempt, to append to a sentence.
 std::string error_of(const table_view& view, const task_id& id) {
@@ -40,7 +40,7 @@ std::string error_of(const table_view& view, const task_id& id) {
 void refuse(proto::JobTurn& x, const std::string& why) {
   x.set_skipped(proto::BAD_INPUT);
   x.mutable_error()->set_code("bad_input");
-  x.mutable_error()->set_message(clean_utf8(why, max_message));
+  x.mutable_error()->set_message(clean_utf8(why, max_job_error_bytes));
 }
 
 job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
@@ -156,7 +156,7 @@ run_proposals::fail(proto::Reason why, const char* code,
                     const std::string& message) const {
   auto out = end_as(proto::FAILED, why);
   out.mutable_error()->set_code(code);
-  out.mutable_error()->set_message(clean_utf8(message, max_message));
+  out.mutable_error()->set_message(clean_utf8(message, max_job_error_bytes));
   return out;
 }
 

@@ -44,7 +44,7 @@ error not_a_run(const task_id& id) {
   return {ec::not_found, "task " + to_string(id) + " is not a run of a flow"};
 }
 
-void add_retried(const task_id& id, proto::RetryCommand& out) {
+void add_id_to_retry(const task_id& id, proto::RetryCommand& out) {
   auto& x = *out.add_ids();
   x.set_product(id.product);
   x.set_binding(id.binding);
@@ -105,7 +105,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
     auto id = parse_task_id(text);
     if (!id)
       return id.error();
-    add_retried(id.value(), out);
+    add_id_to_retry(id.value(), out);
     if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
       return okay.error();
   }
@@ -134,7 +134,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
   if (spec.value().ByteSizeLong() > max_payload)
     return refuse("it is larger than task.max_payload allows");
   proto::RetryCommand out;
-  add_retried(id.value(), out);
+  add_id_to_retry(id.value(), out);
   out.set_round(row.value().attempt());
   out.set_keeps_progress(x.keep_progress());
   out.set_spec(spec.value().SerializeAsString());

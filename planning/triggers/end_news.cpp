@@ -25,7 +25,7 @@ std::string trigger_of_run(const proto::RunEnd& x) {
   return key.substr(1, key.find('/', key.find('/') + 1) - 1);
 }
 
-std::string run_or_key(const proto::RunEnd& x) {
+std::string run_id_or_key(const proto::RunEnd& x) {
   return x.id().empty() ? x.key() : x.id();
 }
 
@@ -35,10 +35,10 @@ proto::NoteCommand make_end_event(const proto::RunEnd& x, const std::string& of,
   auto is_failure = name.starts_with(failed_prefix);
   proto::NoteCommand out;
   out.set_name(name);
-  out.set_text(of + " " + run_or_key(x)
+  out.set_text(of + " " + run_id_or_key(x)
                + " has ended: " + std::string{state_name(x.state())});
   out.set_data(data_of_end(x, of, is_failure ? failed_prefix : ended_prefix));
-  out.set_key((is_failure ? name : of) + " " + run_or_key(x) + "/"
+  out.set_key((is_failure ? name : of) + " " + run_id_or_key(x) + "/"
               + std::to_string(x.round()));
   return out;
 }

@@ -81,6 +81,7 @@ private:
 
   std::string trigger_;
 
+  /// The events that are in memory and not in the backlog, by number.
   std::map<uint64_t, event_ptr> fresh_;
 
   /// Number of planned runs whose outcome is not known yet.

@@ -22,7 +22,7 @@ constexpr size_t load_rows = 1'000;
 /// catch up instead of restarting.
 constexpr int64_t small_step_s = 10;
 
-due_list::entry entry_for(std::optional<int64_t> due, int64_t delay) {
+due_list::entry make_due_entry(std::optional<int64_t> due, int64_t delay) {
   return due ? due_list::entry{*due, *due + delay} : due_list::entry{};
 }
 
@@ -163,7 +163,8 @@ void trigger_planner::set(const table_view& view,
   if (!times)
     return triggers_.set(trigger.name(),
                          {after + 1, std::min(now, after + 1 + delay)});
-  triggers_.set(trigger.name(), entry_for(times.value().next(after), delay));
+  triggers_.set(trigger.name(),
+                make_due_entry(times.value().next(after), delay));
 }
 
 void trigger_planner::note_failure(const table_view& view,
@@ -231,8 +232,8 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
     if (x.rest.empty() && get_format(view) >= causes_format)
       for (auto due : times.value().last(x.first - 1, until, 1))
         desk_.missed(name, due);
-    x.after
-      = entry_for(times.value().next(std::max(until, x.first - 1)), x.delay);
+    x.after = make_due_entry(times.value().next(std::max(until, x.first - 1)),
+                             x.delay);
   }
   add_runs(view, trigger, times.value().zone(), now, x, out);
   if (x.open.empty())
