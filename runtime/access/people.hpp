@@ -34,6 +34,7 @@ result<> check_own_product(const proto::PersonRow& member,
 /// @returns `invalid_argument`
 result<> check_person_change(const proto::PersonCommand& x);
 
+/// Returns the owner and system account under which the work of *x* runs.
 proto::RunAs run_as_for(const proto::PersonRow& x);
 
 /// Checks that a member may submit a task's product and kind. Does not check

@@ -27,7 +27,7 @@ proto::Concern trust_concern(proto::Concern::Weight weight, std::string text,
   return x;
 }
 
-std::string expiry_in(int64_t ms) {
+std::string describe_time_to_expiry(int64_t ms) {
   if (ms <= 0)
     return "has expired";
   if (ms >= 2 * one_day_ms)
@@ -80,15 +80,16 @@ std::vector<proto::Concern> credential_concerns(const credential_rows& xs,
       out.push_back(trust_concern(
         proto::Concern::WARNING,
         "The credential of " + describe(x.holder()) + ' '
-          + expiry_in(x.expires_ms() - now_ms)
+          + describe_time_to_expiry(x.expires_ms() - now_ms)
           + ". It is renewed while it is in use; if it is no longer needed, "
             "revoke it.",
         "coppice tls list"));
   if (ca.generation > 0 && ca.expires_ms - now_ms < 365 * one_day_ms)
-    out.push_back(trust_concern(proto::Concern::WARNING,
-                                "The CA of the cluster "
-                                  + expiry_in(ca.expires_ms - now_ms) + '.',
-                                "coppice tls replace"));
+    out.push_back(
+      trust_concern(proto::Concern::WARNING,
+                    "The CA of the cluster "
+                      + describe_time_to_expiry(ca.expires_ms - now_ms) + '.',
+                    "coppice tls replace"));
   if (!ca.trusts_former)
     return out;
   auto behind = holders_on_former_ca(xs, ca.generation, now_ms);

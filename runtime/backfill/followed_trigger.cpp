@@ -15,7 +15,7 @@ bool has_due_times(const proto::Schedule& x) {
   return !x.cron().empty() || x.has_every() || !x.at().empty();
 }
 
-followed_trigger once_a_day(const std::string& flow) {
+followed_trigger make_daily_trigger(const std::string& flow) {
   followed_trigger out;
   out.trigger.set_name(flow);
   out.trigger.set_flow(flow);
@@ -50,7 +50,7 @@ choose_trigger(const std::string& flow,
   auto name = named;
   if (name.empty()) {
     if (timed.empty() && !has_own)
-      return once_a_day(flow);
+      return make_daily_trigger(flow);
     if (timed.empty() || (has_own && has_due_times(starters[flow]->schedule())))
       name = flow;
     else if (timed.size() == 1)

@@ -186,6 +186,7 @@ public:
     return !turns_.empty();
   }
 
+  /// Returns whether *task_class* has been defined.
   bool known_class(uint32_t task_class) const;
 
   /// Returns whether tasks of *task_class* have pools.
@@ -247,6 +248,8 @@ private:
 
   // -- workers (dispatcher_workers.cpp) ---------------------------------------
 
+  /// Counts a worker in the profile with these kinds and labels, which is
+  /// created if it is new.
   profile* join_profile(std::vector<std::string> kinds,
                         std::vector<std::string> labels);
 
@@ -262,6 +265,8 @@ private:
   /// its free resources, and `relist` afterwards.
   void unlist(worker_state& x);
 
+  /// Recomputes the free resources of *x*, and lists it among the free workers
+  /// of its profile if it has a free slot.
   void relist(worker_state& x);
 
   /// Returns the worker for the next task of *x*, or null if it fits on none.
@@ -469,6 +474,7 @@ private:
   /// The demands of the other shards, by group name.
   std::map<std::string, dispatching::other_shard> other_shards_;
 
+  /// The number for the next class of tasks that wait in another shard.
   uint32_t next_foreign_class_ = dispatching::first_foreign_class;
 
   /// Products for which the last round held back capacity.

@@ -21,9 +21,9 @@ constexpr auto demand_timeout = std::chrono::seconds{5};
 /// back.
 constexpr auto hold_back_suspension = std::chrono::minutes{1};
 
-constexpr auto max_demanded_queues = 100;
+constexpr auto max_queues_per_demand = 100;
 
-constexpr uint32_t max_demanded_tasks = 16;
+constexpr uint32_t max_demand_tasks_per_queue = 16;
 
 } // namespace
 
@@ -57,14 +57,14 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     *item.mutable_size() = to_room(x.size);
     item.set_priority(next->priority);
     item.set_is_quick(is_quick(rank.product));
-    auto max_count = x.pools.empty() ? max_demanded_tasks : 1;
+    auto max_count = x.pools.empty() ? max_demand_tasks_per_queue : 1;
     while (next && next->priority == item.priority()
            && item.count() < max_count) {
       item.set_count(item.count() + 1);
       place.after = next;
       next = next_waiting(queue, number, rank.product, place);
     }
-    if (out.items_size() == max_demanded_queues)
+    if (out.items_size() == max_queues_per_demand)
       break;
   }
   return out;

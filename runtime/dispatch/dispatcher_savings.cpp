@@ -34,6 +34,7 @@ constexpr auto stuck_idle_time = std::chrono::minutes{1};
 /// worker.
 constexpr auto stuck_reservation_pause = std::chrono::seconds{3};
 
+/// How often the limits after which a reservation is stuck may double.
 constexpr uint32_t max_stuck_doublings = 20;
 
 /// Returns how much of *size* is missing in *idle*, in thousandths of each

@@ -16,6 +16,7 @@ namespace coppice {
 
 using reservation_list = google::protobuf::RepeatedPtrField<proto::Saving>;
 
+/// Appends the reservations *xs* to *out*.
 void write_savings(const std::vector<saving>& xs, reservation_list& out);
 
 std::vector<saving> read_reservations(const reservation_list& xs);
@@ -25,10 +26,13 @@ void write_offer(const slot_offer& slots, const saving_news& news,
 
 slot_offer read_offer(const proto::Pull& x);
 
+/// Returns what a worker's pull reports about its reservations.
 saving_news read_saving_news(const proto::Pull& x);
 
+/// Adds the resources that each product holds to a worker's pull.
 void write_holdings(const holdings& xs, proto::Pull& out);
 
+/// Returns the resources that each product holds, according to a worker's pull.
 holdings read_holdings(const proto::Pull& x);
 
 } // namespace coppice

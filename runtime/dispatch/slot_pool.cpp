@@ -27,7 +27,7 @@ struct slot_pool::machine {
   /// Memory and GPUs set aside for services. Those GPUs are also in
   /// *taken_devices*.
   uint64_t aside_mib = 0;
-  std::set<std::string> aside_devices;
+  std::set<std::string> set_aside_devices;
   /// The reservations of all shards, oldest first.
   std::vector<entry> line;
   uint64_t starts = 0;
@@ -109,7 +109,8 @@ std::optional<booking> slot_pool::set_aside(const resources& size) {
   booking out{size};
   for (auto is_taken : {false, true})
     for (auto& x : machine_->devices)
-      if (out.devices.size() < size.gpus && !machine_->aside_devices.contains(x)
+      if (out.devices.size() < size.gpus
+          && !machine_->set_aside_devices.contains(x)
           && machine_->taken_devices.contains(x) == is_taken)
         out.devices.push_back(x);
   add_aside(out);
@@ -124,7 +125,7 @@ void slot_pool::keep_aside(const booking& x) {
 void slot_pool::add_aside(const booking& x) {
   aside_ += x.size.slots;
   machine_->aside_mib += x.size.ram_mib;
-  machine_->aside_devices.insert(x.devices.begin(), x.devices.end());
+  machine_->set_aside_devices.insert(x.devices.begin(), x.devices.end());
   machine_->taken_devices.insert(x.devices.begin(), x.devices.end());
 }
 
@@ -133,7 +134,7 @@ void slot_pool::put_back(const booking& x) {
   aside_ -= x.size.slots;
   machine_->aside_mib -= x.size.ram_mib;
   for (auto& name : x.devices) {
-    machine_->aside_devices.erase(name);
+    machine_->set_aside_devices.erase(name);
     machine_->taken_devices.extract(name);
   }
 }
@@ -215,7 +216,7 @@ resources slot_pool::capacity() const {
 resources slot_pool::for_tasks() const {
   return capacity().less(
     {aside_, machine_->aside_mib,
-     static_cast<uint32_t>(machine_->aside_devices.size())});
+     static_cast<uint32_t>(machine_->set_aside_devices.size())});
 }
 
 } // namespace coppice

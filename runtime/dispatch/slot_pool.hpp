@@ -142,6 +142,7 @@ private:
   /// Slots set aside for services.
   uint32_t aside_ = 0;
   holdings held_;
+  /// Number of taken slots whose commands a restarted node could adopt.
   int64_t adoptable_ = 0;
   uint32_t users_ = 0;
   std::atomic<uint64_t> starts_ = 0;

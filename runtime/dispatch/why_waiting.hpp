@@ -48,6 +48,7 @@ struct why_waiting {
   std::optional<resource> lacking;
   /// The largest amount of *lacking* on any worker, and that worker's node.
   uint64_t most = 0;
+  /// The worker that has the largest amount of the `lacking` resource.
   std::string largest_on;
   /// A worker has enough free resources, but they are reserved for a task that
   /// has waited longer.

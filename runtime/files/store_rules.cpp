@@ -11,7 +11,7 @@ namespace coppice {
 
 namespace {
 
-constexpr int64_t short_grace_ms = 300'000;
+constexpr int64_t max_checkpoint_grace_ms = 300'000;
 
 /// Enough for a sync and a commit on a busy disk.
 constexpr int64_t min_ticket_life_ms = 30'000;
@@ -21,14 +21,14 @@ uint64_t bytes_below_limit(uint64_t limit, uint64_t used, uint64_t credit) {
   return limit - std::min(limit, used);
 }
 
-uint64_t free_on_managers(const store_quota& x) {
+uint64_t free_bytes_on_managers(const store_quota& x) {
   return x.command.has_bucket()
            ? UINT64_MAX
            : bytes_below_limit(x.command.max_own_bytes(), x.own_bytes,
                                x.command.uploader().credit_bytes());
 }
 
-uint64_t free_for_product(const store_quota& x) {
+uint64_t free_bytes_for_product(const store_quota& x) {
   auto& who = x.command.uploader();
   return who.has_max_bytes() ? bytes_below_limit(
            who.max_bytes(), x.product_bytes, who.credit_bytes())
@@ -38,12 +38,12 @@ uint64_t free_for_product(const store_quota& x) {
 } // namespace
 
 uint64_t store_quota::free_bytes() const {
-  return std::min(free_on_managers(*this), free_for_product(*this));
+  return std::min(free_bytes_on_managers(*this), free_bytes_for_product(*this));
 }
 
 std::string store_quota::why_full() const {
   if (auto& who = command.uploader();
-      free_for_product(*this) < free_on_managers(*this))
+      free_bytes_for_product(*this) < free_bytes_on_managers(*this))
     return "the store of files is full for product " + who.product()
            + ": it has " + render_bytes(product_bytes) + " of "
            + render_bytes(who.max_bytes())
@@ -56,7 +56,7 @@ std::string store_quota::why_full() const {
 }
 
 int64_t checkpoint_grace_ms(int64_t grace_ms) {
-  return std::min(grace_ms, short_grace_ms);
+  return std::min(grace_ms, max_checkpoint_grace_ms);
 }
 
 int64_t grace_of(const proto::FileObject& x, const proto::FilesHead& head,

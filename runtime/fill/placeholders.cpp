@@ -12,8 +12,8 @@ namespace coppice {
 
 namespace {
 
-constexpr std::string_view opening = "{{";
-constexpr std::string_view closing = "}}";
+constexpr std::string_view opening_braces = "{{";
+constexpr std::string_view closing_braces = "}}";
 
 /// Returns whether *x* can be the name in a placeholder. Templates of other
 /// programs, such as `{{.Id}}`, do not match.
@@ -22,22 +22,22 @@ bool is_value_name(std::string_view x) {
          || parse_date_form(x);
 }
 
-text_part first_part(std::string_view text, bool is_path) {
-  if (auto plain = text.substr(0, text.find(opening)); !plain.empty())
+text_part parse_first_text_part(std::string_view text, bool is_path) {
+  if (auto plain = text.substr(0, text.find(opening_braces)); !plain.empty())
     return {plain, plain};
-  auto rest = text.substr(opening.size());
-  if (rest.starts_with(opening))
-    return {text.substr(0, 2 * opening.size()), opening};
+  auto rest = text.substr(opening_braces.size());
+  if (rest.starts_with(opening_braces))
+    return {text.substr(0, 2 * opening_braces.size()), opening_braces};
   // Stopping at any brace keeps the time linear for a text with many `{{`.
   auto end = std::min(rest.find_first_of("{}"), rest.size());
   auto name = without_blanks(rest.substr(0, end));
   auto keeps_slashes = is_path && name.ends_with(":path");
   if (keeps_slashes)
     name = without_blanks(name.substr(0, name.rfind(':')));
-  if (!rest.substr(end).starts_with(closing) || !is_value_name(name))
-    return {opening, opening};
-  return {text.substr(0, opening.size() + end + closing.size()), name, true,
-          keeps_slashes};
+  if (!rest.substr(end).starts_with(closing_braces) || !is_value_name(name))
+    return {opening_braces, opening_braces};
+  return {text.substr(0, opening_braces.size() + end + closing_braces.size()),
+          name, true, keeps_slashes};
 }
 
 } // namespace
@@ -63,7 +63,7 @@ std::vector<text_part> cut_at_placeholders(std::string_view text,
   std::vector<text_part> out;
   while (!text.empty())
     text.remove_prefix(
-      out.emplace_back(first_part(text, is_path)).source.size());
+      out.emplace_back(parse_first_text_part(text, is_path)).source.size());
   return out;
 }
 

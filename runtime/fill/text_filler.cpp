@@ -74,7 +74,7 @@ result<std::string> text_filler::fill_field(std::string_view field,
     auto next = expand(parts[i], where[i], which);
     if (!next)
       return next;
-    spent_ += next.value().size();
+    spent_bytes_ += next.value().size();
     if (is_exhausted())
       return error{ec::invalid_argument,
                    "the texts have more than " + std::to_string(max_bytes_)

@@ -53,11 +53,11 @@ public:
 
   /// Returns the number of bytes that the texts have needed so far.
   size_t spent() const {
-    return spent_;
+    return spent_bytes_;
   }
 
   bool is_exhausted() const {
-    return spent_ > max_bytes_;
+    return spent_bytes_ > max_bytes_;
   }
 
 private:
@@ -70,7 +70,7 @@ private:
 
   size_t max_bytes_;
 
-  size_t spent_ = 0;
+  size_t spent_bytes_ = 0;
 
   std::map<std::string, std::string, std::less<>> known_;
 };

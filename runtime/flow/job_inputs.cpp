@@ -20,7 +20,7 @@ namespace {
 
 using jobs_by_name = std::map<std::string_view, const proto::FlowJob*>;
 
-bool names_piece(const std::string& path) {
+bool has_piece_placeholder(const std::string& path) {
   auto out = false;
   std::ignore = fill_in(path, [&](std::string_view name) {
     out = out || name == "item" || name == "piece" || name == "pieces";
@@ -41,7 +41,7 @@ std::string input_error_text(const proto::FlowJob& of,
   if (source->second->flow().empty()
       && source->second->task().exec().files().outputs().empty())
     return "the job " + in_quotes(x.job()) + " has no 'output'";
-  if (is_split(of) && names_piece(x.path()))
+  if (is_split(of) && has_piece_placeholder(x.path()))
     return "is the same for all pieces; to give each its own file, use "
            "split_files";
   auto& all = of.task().exec().files().inputs();

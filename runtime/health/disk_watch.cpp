@@ -25,7 +25,7 @@ void disk_watch::end_write(const std::string& who, bool has_written,
   if (!has_written)
     return;
   if (took >= hung_write_time)
-    fit_from_ = now + probation;
+    probation_end_ = now + probation;
   if (took > slow_write_time)
     ++x.slow_in_a_row;
   else // Reset all: they share the disk, and an idle one would stay slow.
@@ -37,7 +37,7 @@ void disk_watch::set_failure(const std::string& who, std::string why,
                              time_point now) {
   std::unique_lock guard{lock_};
   if (!std::exchange(parts_[who].failure, std::move(why)).empty())
-    fit_from_ = now + probation;
+    probation_end_ = now + probation;
 }
 
 void disk_watch::set_damage(const std::string& group, std::string why) {
@@ -58,7 +58,7 @@ void disk_watch::set_lagging(const std::string& group,
 
 void disk_watch::set_obstacle(std::string why) {
   std::unique_lock guard{lock_};
-  obstacle_ = std::move(why);
+  rebuild_obstacle_ = std::move(why);
 }
 
 void disk_watch::set_catching_up(bool x) {
@@ -70,7 +70,7 @@ void disk_watch::set_catching_up(bool x) {
 
 bool disk_watch::is_fit(time_point now) const {
   std::unique_lock guard{lock_};
-  return now >= fit_from_ && failure(now).empty() && !has_damage();
+  return now >= probation_end_ && failure(now).empty() && !has_damage();
 }
 
 bool disk_watch::fails(time_point now) const {
@@ -125,7 +125,7 @@ std::vector<std::string> disk_watch::lagging() const {
 
 std::string disk_watch::obstacle(time_point now) const {
   std::unique_lock guard{lock_};
-  return failure(now).empty() ? obstacle_ : "its disk fails";
+  return failure(now).empty() ? rebuild_obstacle_ : "its disk fails";
 }
 
 bool disk_watch::is_catching_up() const {

@@ -28,6 +28,7 @@ public:
   /// The disk counts as slow if `slow_write_count` writes in a row each take
   /// longer than `slow_write_time`.
   static constexpr auto slow_write_time = std::chrono::milliseconds{100};
+  /// The disk counts as slow after this many slow writes in a row.
   static constexpr uint32_t slow_write_count = 5;
 
   /// The disk counts as hung if one write takes this long.
@@ -113,13 +114,13 @@ private:
 
   std::map<std::string, part> parts_;
 
-  time_point fit_from_ = time_point::min();
+  time_point probation_end_ = time_point::min();
 
   bool has_damaged_chunks_ = false;
 
   bool is_catching_up_ = false;
 
-  std::string obstacle_;
+  std::string rebuild_obstacle_;
 };
 
 } // namespace coppice

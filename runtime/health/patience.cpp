@@ -20,8 +20,9 @@ constexpr milliseconds idle_patience = std::chrono::minutes{5};
 /// Maximum wait for a crashed node; its keeper would restart it sooner.
 constexpr milliseconds crash_patience = std::chrono::minutes{2};
 
-silent_node_status prospect_of(const observed_silence& x, const node_entry& row,
-                               milliseconds silent) {
+silent_node_status classify_silent_node(const observed_silence& x,
+                                        const node_entry& row,
+                                        milliseconds silent) {
   auto& hold = row.hold;
   auto is_drained
     = hold
@@ -53,7 +54,7 @@ silence effective_silence(const observed_silence& x, const node_entry* listed,
   auto down_for
     = is_down ? std::max(milliseconds{x.wall_ms - row.changed_ms}, none) : none;
   auto whole = x.is_inherited ? std::max(x.unheard, down_for) : x.unheard;
-  auto node = prospect_of(x, row, whole);
+  auto node = classify_silent_node(x, row, whole);
   if (node != silent_node_status::away)
     return {whole, node};
   return {

@@ -24,9 +24,9 @@ public:
     do {
       if (!take_leaf())
         return false;
-      while (!closers_.empty() && take_mark(closers_.back()))
+      while (!closers_.empty() && take_punctuation(closers_.back()))
         closers_.pop_back();
-    } while (!closers_.empty() && take_mark(','));
+    } while (!closers_.empty() && take_punctuation(','));
     return closers_.empty() && trim_json(rest_).empty();
   }
 
@@ -35,20 +35,21 @@ private:
   bool take_leaf() {
     for (;;) {
       if (closers_.ends_with('}')
-          && !(take_mark('"') && take_rest_of_string() && take_mark(':')))
+          && !(take_punctuation('"') && take_rest_of_string()
+               && take_punctuation(':')))
         return false;
-      auto is_list = take_mark('[');
-      if (!is_list && !take_mark('{'))
+      auto is_list = take_punctuation('[');
+      if (!is_list && !take_punctuation('{'))
         return take_scalar();
       auto closer = is_list ? ']' : '}';
-      if (take_mark(closer))
+      if (take_punctuation(closer))
         return true;
       closers_ += closer;
     }
   }
 
   bool take_scalar() {
-    if (take_mark('"'))
+    if (take_punctuation('"'))
       return take_rest_of_string();
     return take("true") || take("false") || take("null") || take_number();
   }
@@ -56,12 +57,13 @@ private:
   bool take_number() {
     constexpr auto digits = "0123456789";
     take("-");
-    if (!(take("0") || take_run(digits)) || (take(".") && !take_run(digits)))
+    if (!(take("0") || take_all_of(digits))
+        || (take(".") && !take_all_of(digits)))
       return false;
-    if (!take_one("eE"))
+    if (!take_one_of("eE"))
       return true;
-    take_one("+-");
-    return take_run(digits);
+    take_one_of("+-");
+    return take_all_of(digits);
   }
 
   bool take_rest_of_string() {
@@ -78,15 +80,15 @@ private:
 
   bool take_escape() {
     if (!take("u"))
-      return take_one("\"\\/bfnrt");
+      return take_one_of("\"\\/bfnrt");
     for (auto i = 0; i < 4; ++i)
-      if (!take_one("0123456789abcdefABCDEF"))
+      if (!take_one_of("0123456789abcdefABCDEF"))
         return false;
     return true;
   }
 
-  bool take_mark(char c) {
-    take_run(json_blanks);
+  bool take_punctuation(char c) {
+    take_all_of(json_blanks);
     return take({&c, 1});
   }
 
@@ -94,11 +96,11 @@ private:
     return skip(rest_.starts_with(word) ? word.size() : 0);
   }
 
-  bool take_one(std::string_view of) {
+  bool take_one_of(std::string_view of) {
     return skip(rest_.substr(0, 1).find_first_of(of) == 0 ? 1 : 0);
   }
 
-  bool take_run(std::string_view of) {
+  bool take_all_of(std::string_view of) {
     return skip(std::min(rest_.find_first_not_of(of), rest_.size()));
   }
 

@@ -19,7 +19,7 @@ constexpr auto max_lease_book_timeout = std::chrono::hours{24 * 365 * 50};
 
 constexpr auto never = nanoseconds::max();
 
-nanoseconds bounded(std::chrono::milliseconds x) {
+nanoseconds clamp_lease_timeout(std::chrono::milliseconds x) {
   return std::clamp<std::chrono::milliseconds>(x, std::chrono::milliseconds{0},
                                                max_lease_book_timeout);
 }
@@ -111,8 +111,8 @@ void lease_book::restarting(const std::string& node, bool is_restarting,
     auto& x = i->second;
     if (std::exchange(x.is_restarting, is_restarting) == is_restarting)
       continue;
-    x.excused
-      = is_restarting ? at + bounded(limits_.restart) : std::min(x.excused, at);
+    x.excused = is_restarting ? at + clamp_lease_timeout(limits_.restart)
+                              : std::min(x.excused, at);
     for (auto& key : x.attempts)
       schedule(key, entries_.at(key));
   }
@@ -136,7 +136,7 @@ void lease_book::heard(const worker_key& worker, time_point now) {
     return;
   auto at = std::max(i->second.heard, to_book(now));
   auto before = std::exchange(i->second.heard, at);
-  if (at - before < bounded(limits_.lease))
+  if (at - before < clamp_lease_timeout(limits_.lease))
     return;
   // For attempts that may outlast their node's silence, that silence does not
   // count towards the stall timeout.
@@ -161,7 +161,7 @@ void lease_book::running(const attempt_key& key,
   auto i = entries_.find(key);
   if (i == entries_.end() || i->second.running_since)
     return;
-  i->second.running_since = to_book(now) - bounded(so_far);
+  i->second.running_since = to_book(now) - clamp_lease_timeout(so_far);
   if (i->second.facts.limits.attempt.count() > 0)
     schedule(key, i->second);
 }
@@ -185,7 +185,8 @@ void lease_book::transfers(const attempt_key& key, const std::string& what,
   x.facts.transfer = what;
   x.changed = to_book(now);
   if (x.facts.stopping)
-    x.grace = std::max(x.grace, x.changed + bounded(limits_.stop_grace));
+    x.grace
+      = std::max(x.grace, x.changed + clamp_lease_timeout(limits_.stop_grace));
 }
 
 void lease_book::used_token(const attempt_key& key) {
@@ -286,7 +287,8 @@ bool lease_book::overdue(const attempt_key& key) const {
     return false;
   auto& x = i->second;
   return !x.facts.started && !x.facts.ended
-         && x.node->second.heard >= x.granted + bounded(limits_.lease) / 2;
+         && x.node->second.heard
+              >= x.granted + clamp_lease_timeout(limits_.lease) / 2;
 }
 
 std::optional<std::chrono::milliseconds>
@@ -297,7 +299,7 @@ lease_book::silence_of(const attempt_key& key) const {
   auto& x = i->second;
   auto length = now_ - silent_since(x);
   if (!x.facts.limits.is_patient || x.facts.ended || x.facts.stopping
-      || length < bounded(limits_.lease))
+      || length < clamp_lease_timeout(limits_.lease))
     return std::nullopt;
   return std::chrono::floor<std::chrono::milliseconds>(length);
 }
@@ -305,7 +307,7 @@ lease_book::silence_of(const attempt_key& key) const {
 std::vector<attempt_key> lease_book::silent() const {
   std::vector<attempt_key> out;
   for (auto& [worker, node] : nodes_)
-    if (now_ - node.heard >= bounded(limits_.lease))
+    if (now_ - node.heard >= clamp_lease_timeout(limits_.lease))
       for (auto& key : node.attempts)
         if (silence_of(key))
           out.push_back(key);
@@ -401,7 +403,8 @@ void lease_book::set_clocks(entry& x, const clocks& limits,
   is_patient = is_patient && limits_.patience > limits_.lease;
   x.facts.patience
     = is_patient ? limits_.patience : std::max(limits_.lease, limits.no_answer);
-  x.total = limits.total.count() > 0 ? at + bounded(total_left) : never;
+  x.total
+    = limits.total.count() > 0 ? at + clamp_lease_timeout(total_left) : never;
 }
 
 lease_book::book_time lease_book::silent_since(const entry& x) {
@@ -409,13 +412,14 @@ lease_book::book_time lease_book::silent_since(const entry& x) {
 }
 
 lease_book::book_time lease_book::grace_of(const entry& x) const {
-  return bounded(limits_.stop_grace) + bounded(x.facts.limits.stop);
+  return clamp_lease_timeout(limits_.stop_grace)
+         + clamp_lease_timeout(x.facts.limits.stop);
 }
 
 lease_book::book_time lease_book::end_of_attempt(const entry& x) {
   auto limit = x.facts.limits.attempt;
   return x.running_since && limit.count() > 0
-           ? *x.running_since + bounded(limit)
+           ? *x.running_since + clamp_lease_timeout(limit)
            : never;
 }
 
@@ -425,10 +429,10 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (x.facts.stopping)
     return {x.grace, *x.facts.stopping};
   auto& limits = x.facts.limits;
-  deadline result{silent_since(x) + bounded(x.facts.patience),
+  deadline result{silent_since(x) + clamp_lease_timeout(x.facts.patience),
                   proto::LEASE_EXPIRED};
-  auto stalls
-    = (x.facts.transfer.empty() ? x.changed : now_) + bounded(limits.stall);
+  auto stalls = (x.facts.transfer.empty() ? x.changed : now_)
+                + clamp_lease_timeout(limits.stall);
   // An attempt that may outlast its node's silence stalls only if its worker
   // still reports after the stall deadline.
   if (limits.is_patient && x.node->second.heard < stalls)
@@ -437,7 +441,8 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
     result = {stalls, proto::STALLED};
   if (auto end = end_of_attempt(x); x.running_since && end != never) {
     auto warns = !limits.warn_signal.empty() && !x.is_warned && end > now_;
-    auto at = warns ? *x.running_since + bounded(limits.warn_after) : end;
+    auto at
+      = warns ? *x.running_since + clamp_lease_timeout(limits.warn_after) : end;
     if (at < result.at)
       result = {at, proto::ATTEMPT_TIMEOUT, warns};
   }

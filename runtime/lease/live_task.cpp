@@ -24,7 +24,7 @@ int64_t estimate_end(const lease_book::held& x) {
            : 0;
 }
 
-std::string and_more(const std::vector<attempt_key>& all) {
+std::string and_n_more_suffix(const std::vector<attempt_key>& all) {
   return all.size() > 1 ? " (and " + std::to_string(all.size() - 1) + " more)"
                         : "";
 }
@@ -72,7 +72,7 @@ void note_idle_tasks(const lease_book& book, int64_t now_ms,
   auto& x = *out.add_concerns();
   x.set_weight(proto::Concern::NOTICE);
   x.set_since_ms(book.find(all.front())->usage->active_ms());
-  x.set_text("task " + id + and_more(all)
+  x.set_text("task " + id + and_n_more_suffix(all)
              + " has used no processor and written nothing for over an hour");
   x.set_hint("coppice task " + id);
   x.set_about("/v1/tasks/" + id);

@@ -30,19 +30,19 @@ constexpr auto max_starvation = std::chrono::seconds{2};
 } // namespace
 
 size_t bulk_window::room(time now) {
-  if (flight_ == 0 && now - last_receipt_ > window_life) {
-    size_ = first_size;
+  if (bytes_in_flight_ == 0 && now - last_receipt_ > window_life) {
+    size_ = initial_window_bytes;
     starved_since_.reset();
   }
-  if (static_cast<double>(flight_) >= size_)
+  if (static_cast<double>(bytes_in_flight_) >= size_)
     return 0;
   return static_cast<size_t>(
     std::clamp(size_ / 8, min_slice_bytes, max_slice_bytes));
 }
 
 void bulk_window::sent(size_t bytes, time now) {
-  flight_ += bytes;
-  slices_.push_back({bytes, flight_, now});
+  bytes_in_flight_ += bytes;
+  slices_.push_back({bytes, bytes_in_flight_, now});
 }
 
 bulk_window::time bulk_window::queued(time one_way, time round_trip, time now) {
@@ -54,7 +54,7 @@ bulk_window::time bulk_window::queued(time one_way, time round_trip, time now) {
   auto both_ways = round_trip - min_round_trip_;
   min_one_way_ = std::clamp(min_one_way_, one_way - both_ways, one_way);
   auto out = one_way - min_one_way_;
-  if (out > target && size_ < first_size)
+  if (out > target && size_ < initial_window_bytes)
     starved_since_ = starved_since_.value_or(now);
   else
     starved_since_.reset();
@@ -66,7 +66,7 @@ bool bulk_window::received(time arrived, time now) {
     return false;
   auto x = slices_.front();
   slices_.pop_front();
-  flight_ -= x.bytes;
+  bytes_in_flight_ -= x.bytes;
   last_receipt_ = now;
   auto round_trip = std::max(now - x.sent, time{1});
   auto queue = queued(arrived - x.sent, round_trip, now);

@@ -21,6 +21,7 @@ public:
   /// On a steady clock; each end has its own.
   using time = std::chrono::microseconds;
 
+  /// The queueing delay that the window aims for.
   static constexpr time target{40'000};
 
   /// Returns the size of the next slice, or 0 if it must wait for a receipt.
@@ -45,11 +46,11 @@ private:
   /// delays.
   time queued(time one_way, time round_trip, time now);
 
-  static constexpr double first_size = 16 << 10;
+  static constexpr double initial_window_bytes = 16 << 10;
 
   std::deque<slice> slices_;
-  size_t flight_ = 0;
-  double size_ = first_size;
+  size_t bytes_in_flight_ = 0;
+  double size_ = initial_window_bytes;
   time last_receipt_{};
   /// The base delays, without any queueing.
   time min_round_trip_ = time::max();

@@ -23,11 +23,11 @@ public:
   using time = bulk_window::time;
 
   /// @param offers Whether this end announces support for slices first.
-  explicit paced_frames(bool offers) : offers_(offers) {}
+  explicit paced_frames(bool offers) : announces_slices_(offers) {}
 
   /// @returns The errors of `append_frame`.
   result<> send(Out x, time now) {
-    if (offers_ || is_welcome_)
+    if (announces_slices_ || is_welcome_)
       x.mutable_pacing()->set_is_welcome(true);
     auto waits
       = is_welcome_ && x.number() != 0
@@ -40,7 +40,7 @@ public:
   /// Returns the next request or reply that is complete.
   result<std::optional<In>> next(time now) {
     for (In x;;) {
-      auto bytes = joined_.next();
+      auto bytes = joined_slices_.next();
       auto is_outer = bytes && !bytes.value();
       if (is_outer)
         bytes = input.next();
@@ -65,10 +65,12 @@ public:
   std::string output;
 
 private:
+  /// Handles a pacing message from the other end. Returns false if its receipt
+  /// is invalid.
   bool follow(const proto::Pacing& x, time now) {
     is_welcome_ = is_welcome_ || x.is_welcome();
     if (!x.slice().empty()) {
-      joined_.append(x.slice());
+      joined_slices_.append(x.slice());
       Out answer;
       answer.mutable_pacing()->set_receipt(static_cast<uint64_t>(now.count()));
       static_cast<void>(append_frame(output, answer));
@@ -93,13 +95,13 @@ private:
       held_.erase(0, std::exchange(released_, 0));
   }
 
-  bool offers_;
+  bool announces_slices_;
   /// Whether the peer has announced that it accepts slices.
   bool is_welcome_ = false;
   bulk_window window_;
   std::string held_;
   size_t released_ = 0;
-  frame_reader joined_;
+  frame_reader joined_slices_;
 };
 
 } // namespace coppice::net

@@ -15,6 +15,7 @@ class request_window {
 public:
   /// Lower and upper bound of `size`.
   static constexpr size_t least = 2;
+  /// The maximum size of the window.
   static constexpr size_t most = 16;
 
   size_t size() const {

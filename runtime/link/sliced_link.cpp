@@ -14,7 +14,7 @@ namespace {
 /// heartbeat.
 constexpr size_t max_link_read_bytes = 16 << 10;
 
-std::string bare_frame(frame_kind x) {
+std::string header_only_frame(frame_kind x) {
   return {frame_header{x}.bytes().data(), frame_header::size};
 }
 
@@ -22,7 +22,7 @@ std::string bare_frame(frame_kind x) {
 
 void sliced_link::send(std::vector<char>& out, std::optional<size_t> bulk_at,
                        time now) {
-  if (!out.empty() && !std::exchange(has_greeted_, true))
+  if (!out.empty() && !std::exchange(has_sent_handshake_, true))
     out.at(frame_header::takes_slices_at) = 1;
   if (bulk_at && takes_slices_ == true
       && lanes_.hold({&out.at(*bulk_at), out.size() - *bulk_at})) {
@@ -43,12 +43,14 @@ std::string sliced_link::receive(std::string_view bytes, std::vector<char>& out,
   auto is_header = frame_.empty();
   if (is_header) {
     if (!guard_.admit(bytes.data(), bytes.size()))
-      return bare_frame(frame_kind::invalid);
+      return header_only_frame(frame_kind::invalid);
     header_ = frame_header::read(bytes);
   }
   frame_ += bytes;
   if (wanted() > 0)
-    return is_header || !takes_slices_ ? "" : bare_frame(frame_kind::heartbeat);
+    return is_header || !takes_slices_
+             ? ""
+             : header_only_frame(frame_kind::heartbeat);
   if (!is_header)
     guard_.admit(&frame_[frame_header::size], header_.length);
   auto frame = std::exchange(frame_, {});
@@ -65,7 +67,7 @@ std::string sliced_link::receive(std::string_view bytes, std::vector<char>& out,
     return frame;
   if (header_.value >> 62 != 0
       || !lanes_.window.received(time{header_.value}, now))
-    return bare_frame(frame_kind::invalid);
+    return header_only_frame(frame_kind::invalid);
   lanes_.release(out, now);
   return {};
 }
@@ -73,19 +75,19 @@ std::string sliced_link::receive(std::string_view bytes, std::vector<char>& out,
 std::string sliced_link::join(std::string_view slice) {
   auto& frame = open_[header_.actors];
   frame += slice;
-  open_bytes_ += slice.size();
+  incomplete_frame_bytes_ += slice.size();
   if (frame.size() < frame_header::size || open_.size() > bulk_lanes::most_open
-      || open_bytes_ > frame_guard::max_payload)
-    return bare_frame(frame_kind::invalid);
+      || incomplete_frame_bytes_ > frame_guard::max_payload)
+    return header_only_frame(frame_kind::invalid);
   auto inner = frame_header::read(frame);
   auto size = frame_header::size + inner.length;
   if (frame.size() > size
       || (inner.kind != frame_kind::direct_message
           && inner.kind != frame_kind::routed_message))
-    return bare_frame(frame_kind::invalid);
+    return header_only_frame(frame_kind::invalid);
   if (frame.size() < size)
-    return bare_frame(frame_kind::heartbeat);
-  open_bytes_ -= size;
+    return header_only_frame(frame_kind::heartbeat);
+  incomplete_frame_bytes_ -= size;
   return std::move(open_.extract(header_.actors).mapped());
 }
 

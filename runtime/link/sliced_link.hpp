@@ -41,7 +41,7 @@ private:
   std::string join(std::string_view slice);
 
   frame_guard guard_;
-  bool has_greeted_ = false;
+  bool has_sent_handshake_ = false;
   /// Absent until the other end's handshake is here.
   std::optional<bool> takes_slices_;
   bulk_lanes lanes_;
@@ -51,7 +51,7 @@ private:
   frame_header header_;
   /// Partly received frames, by lane.
   std::map<actor_pair, std::string> open_;
-  size_t open_bytes_ = 0;
+  size_t incomplete_frame_bytes_ = 0;
 };
 
 } // namespace coppice::net

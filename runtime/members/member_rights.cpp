@@ -124,18 +124,19 @@ public:
   }
 
 private:
-  void demand(const result<>& x) {
+  void keep_first_error(const result<>& x) {
     if (okay_)
       okay_ = x;
   }
 
   void refuse_if(bool is_wrong, const char* what) {
     if (is_wrong)
-      demand(error{ec::forbidden, std::string{"a member cannot "} + what});
+      keep_first_error(
+        error{ec::forbidden, std::string{"a member cannot "} + what});
   }
 
   void check_flow(const std::string& name) {
-    demand(check_own_product(member_, product_of_flow(name)));
+    keep_first_error(check_own_product(member_, product_of_flow(name)));
   }
 
   /// Checks the files that a spec refers to. Kind and product are not checked
@@ -169,15 +170,15 @@ private:
     if (x.product().empty() && member_.products_size() == 1)
       x.set_product(member_.products(0));
     refuse_if(x.product().empty(), "search all products; name one");
-    demand(check_own_product(member_, x.product()));
+    keep_first_error(check_own_product(member_, x.product()));
   }
 
   void check_lease(const proto::LeaseTasksRequest& x) {
     refuse_if(x.queue().empty(),
               "lease tasks, except from their own private queues");
-    demand(check_own_product(member_, x.product().empty()
-                                        ? std::string_view{default_product}
-                                        : std::string_view{x.product()}));
+    keep_first_error(check_own_product(
+      member_, x.product().empty() ? std::string_view{default_product}
+                                   : std::string_view{x.product()}));
   }
 
   void check_lease_report(const proto::Request& x) {
@@ -202,7 +203,7 @@ private:
       check_files(task);
       task.set_product(product_of_flow(name));
       if (!task.kind().empty())
-        demand(check_member_task(member_, task));
+        keep_first_error(check_member_task(member_, task));
     };
     for (auto& flow : x.put()) {
       check_flow(flow.name());
@@ -235,7 +236,7 @@ private:
     if (!has_product(member_, x.product()) && !member_.products().empty()
         && (x.product().empty() || x.product() == default_product))
       x.set_product(member_.products(0));
-    demand(check_own_product(member_, x.product()));
+    keep_first_error(check_own_product(member_, x.product()));
   }
 
   const proto::PersonRow& member_;

@@ -13,7 +13,7 @@ namespace coppice {
 
 frame_mailbox::frame_mailbox(std::function<void()> on_send)
   : on_send_(std::move(on_send)),
-    bell_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+    wake_event_fd_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   // nop
 }
 
@@ -29,7 +29,7 @@ void frame_mailbox::send(proto::AttachFrame x) {
 
 std::vector<proto::AttachFrame> frame_mailbox::take() {
   eventfd_t ignored = 0;
-  ::eventfd_read(bell_.get(), &ignored);
+  ::eventfd_read(wake_event_fd_.get(), &ignored);
   return queues_.with(
     [](queues& all) { return std::exchange(all.arrived, {}); });
 }
@@ -63,7 +63,7 @@ void frame_mailbox::close() {
 }
 
 void frame_mailbox::ring() const {
-  ::eventfd_write(bell_.get(), 1);
+  ::eventfd_write(wake_event_fd_.get(), 1);
 }
 
 } // namespace coppice

@@ -31,7 +31,7 @@ public:
   /// Returns an eventfd that is readable when frames have arrived, or after
   /// `close`; -1 if it could not be created.
   int bell() const {
-    return bell_.get();
+    return wake_event_fd_.get();
   }
 
   bool is_closed() const {
@@ -59,13 +59,14 @@ private:
     std::vector<proto::AttachFrame> arrived;
   };
 
+  /// Wakes the thread that polls `wake_event_fd_`.
   void ring() const;
 
   guarded<queues> queues_;
 
   std::function<void()> on_send_;
 
-  unique_fd bell_;
+  unique_fd wake_event_fd_;
 
   std::atomic<bool> is_closed_ = false;
 };

@@ -9,7 +9,8 @@ namespace coppice {
 
 namespace {
 
-uint64_t sum_over(const std::vector<pid_t>& xs, uint64_t (*measure)(pid_t)) {
+uint64_t sum_over_processes(const std::vector<pid_t>& xs,
+                            uint64_t (*measure)(pid_t)) {
   uint64_t sum = 0;
   for (auto pid : xs)
     sum += measure(pid);
@@ -30,15 +31,15 @@ memory_meter::reading memory_meter::measure(const std::vector<command>& xs) {
   for (auto& x : xs) {
     auto& own = processes[x.pid].pids;
     out.cpu_ms.emplace(x.launch_id, processes[x.pid].cpu_ms);
-    auto bytes = sum_over(own, memory_of);
+    auto bytes = sum_over_processes(own, memory_of);
     if (own.size() > 1 && bytes > x.peak_bytes) {
       if (next_shared_scan_.contains(x.launch_id))
         continue;
       auto from = clock::now();
-      bytes = sum_over(own, own_part_of_memory);
+      bytes = sum_over_processes(own, own_part_of_memory);
       // Measures twice: the shares of shared memory change if a process exits.
       if (bytes > x.peak_bytes)
-        bytes = std::min(bytes, sum_over(own, own_part_of_memory));
+        bytes = std::min(bytes, sum_over_processes(own, own_part_of_memory));
       auto took = clock::now() - from;
       for_shared += took;
       next_shared_scan_[x.launch_id]

@@ -30,7 +30,7 @@ constexpr size_t min_masked_bytes = 6;
 /// Minimum length at which a single line of a secret is masked by itself.
 constexpr size_t min_masked_line_bytes = 16;
 
-std::string bytes_at(int fd, uint64_t offset, size_t size) {
+std::string read_bytes_at_offset(int fd, uint64_t offset, size_t size) {
   std::string out(size, '\0');
   auto n = ::pread(fd, out.data(), size, static_cast<off_t>(offset));
   out.resize(n > 0 ? static_cast<size_t>(n) : 0);
@@ -58,13 +58,14 @@ result<secret_store_ptr> secret_store::open(std::filesystem::path dir,
   for (auto& name : names.value())
     if (x->names_.size() < max_secrets && x->read(name))
       x->names_.insert(name);
-  auto saved = read_file(x->memory_);
+  auto saved = read_file(x->given_values_file_);
   // Without this file, the output of earlier commands would show former
   // secrets. A user who may not enter its folder can only be checking the
   // options, not starting the node.
-  if (std::error_code err; !saved
-                           && (std::filesystem::exists(x->memory_, err)
-                               || (err && err != std::errc::permission_denied)))
+  if (std::error_code err;
+      !saved
+      && (std::filesystem::exists(x->given_values_file_, err)
+          || (err && err != std::errc::permission_denied)))
     return saved.error();
   std::istringstream texts{saved ? saved.value() : ""};
   for (std::string text; std::getline(texts, text, '\0');)
@@ -98,7 +99,7 @@ result<std::string> secret_store::hand_out(const std::string& name) {
   if (next.size() >= max_remembered)
     next.erase(next.begin());
   next.push_back(text.value());
-  if (auto saved = save_texts(memory_, next); !saved)
+  if (auto saved = save_texts(given_values_file_, next); !saved)
     return saved.error();
   handed_out_ = std::move(next);
   return text;
@@ -179,8 +180,9 @@ void secret_store::mask(std::string& part, int fd, uint64_t offset) const {
   if (part.empty() || around == 0)
     return;
   auto reach = std::min<uint64_t>(offset, around);
-  auto before = bytes_at(fd, offset - reach, reach);
-  auto all = before + part + bytes_at(fd, offset + part.size(), around);
+  auto before = read_bytes_at_offset(fd, offset - reach, reach);
+  auto all
+    = before + part + read_bytes_at_offset(fd, offset + part.size(), around);
   mask(all);
   part = all.substr(before.size(), part.size());
 }

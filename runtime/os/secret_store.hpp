@@ -61,17 +61,18 @@ public:
 private:
   secret_store(std::filesystem::path dir, std::filesystem::path memory)
     : dir_(std::move(dir)),
-      memory_(std::move(memory)) {}
+      given_values_file_(std::move(memory)) {}
 
   /// Returns the names of all files but hidden ones and backups of editors.
   result<std::set<std::string>> list() const;
 
   result<std::string> read(const std::string& name);
 
+  /// Adds a secret's value, and its longer lines, to the texts that are masked.
   void remember(const std::string& whole);
 
   std::filesystem::path dir_;
-  std::filesystem::path memory_;
+  std::filesystem::path given_values_file_;
   std::set<std::string> names_;
   mutable std::mutex mutex_;
   /// The values in the file *memory_*, the oldest first.

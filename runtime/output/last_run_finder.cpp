@@ -82,7 +82,7 @@ void last_run_finder::on_firings(const proto::FiringsReply& x,
       return y.state() == proto::FAILED || y.state() == proto::TIMED_OUT;
     });
     node_ = (failed == all.end() ? all.begin() : failed)->node();
-    has_other_nodes_ = all.size() > 1;
+    fired_on_several_nodes_ = all.size() > 1;
     return request_runs(true);
   }
   end_search(ec::not_found,
@@ -107,7 +107,8 @@ std::optional<std::string> last_run_finder::on_runs(const proto::ListReply& x,
       {output_item::kind::remark,
        "run " + run->id() + " of " + name_ + where + ' '
          + state_verb(run->state()) + ' ' + state_name(run->state())
-         + (has_other_nodes_ ? "; --node shows that of another node" : "")});
+         + (fired_on_several_nodes_ ? "; --node shows that of another node"
+                                    : "")});
     return run->id();
   }
   if (!x.next().empty() && request_.list().trigger().empty()) {

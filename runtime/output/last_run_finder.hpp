@@ -58,7 +58,7 @@ private:
   /// Whether there is a trigger of that name.
   bool is_trigger_ = false;
   /// Whether other nodes have started the last firing as well.
-  bool has_other_nodes_ = false;
+  bool fired_on_several_nodes_ = false;
   proto::Request request_;
 };
 

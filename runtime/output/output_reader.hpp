@@ -68,6 +68,7 @@ private:
     bool has_more = true;
   };
 
+  /// Returns the next request, without the node that it must be sent to.
   proto::Request unrouted_request() const;
 
   void on_run_reply(const proto::Reply& x, output_step& out);

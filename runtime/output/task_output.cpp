@@ -23,13 +23,13 @@ constexpr int max_node_retries = 40;
 /// Maximum clock difference between manager and worker.
 constexpr int64_t clock_difference_ms = 60'000;
 
-const char* why_left_out(const proto::LogReply& x) {
+const char* why_output_is_omitted(const proto::LogReply& x) {
   return x.is_kept_end()
            ? "its node cannot show it, and the managers keep only the end"
            : "its node keeps only worker.output_max";
 }
 
-uint64_t begin_of_data(const proto::LogReply& x) {
+uint64_t offset_of_reply_data(const proto::LogReply& x) {
   return x.next() - std::min<uint64_t>(x.next(), x.data().size());
 }
 
@@ -37,15 +37,15 @@ bool was_lost(const proto::Attempt& x) {
   return x.reason() == proto::NODE_GONE || x.reason() == proto::LEASE_EXPIRED;
 }
 
-bool is_open(const proto::Attempt& x) {
+bool is_unfinished_attempt(const proto::Attempt& x) {
   return x.ended_ms() == 0;
 }
 
-error refusal_in(const proto::Reply& x) {
+error error_in_log_reply(const proto::Reply& x) {
   return {static_cast<ec>(x.error().code()), x.error().message()};
 }
 
-void end_with(error why, output_step& out) {
+void end_step_with_error(error why, output_step& out) {
   out.ends = true;
   out.failure = std::move(why);
 }
@@ -117,7 +117,8 @@ proto::Request task_output::next() const {
 void task_output::on_reply(const proto::Reply& x, output_step& out) {
   if (phase_ != phase::read) {
     auto task = only_task(x, order_.name);
-    return task ? on_task(task.value(), out) : end_with(task.error(), out);
+    return task ? on_task(task.value(), out)
+                : end_step_with_error(task.error(), out);
   }
   // Stays with this attempt, even if there is a later one.
   if (attempt_ == 0)
@@ -155,15 +156,17 @@ void task_output::seek(const proto::LogReply& x, output_step& out) {
   tail_.reset();
   offset_ = start->offset;
   if (start->is_after_gap)
-    add_gap(std::string{"earlier output is missing: "} + why_left_out(x), out);
+    add_gap(std::string{"earlier output is missing: "}
+              + why_output_is_omitted(x),
+            out);
 }
 
 void task_output::print(const proto::LogReply& x, output_step& out) {
   if (x.next() <= offset_)
     return;
-  auto begin = begin_of_data(x);
+  auto begin = offset_of_reply_data(x);
   if (begin > offset_)
-    add_gap(why_left_out(x), out, begin - offset_);
+    add_gap(why_output_is_omitted(x), out, begin - offset_);
   // The end that the managers keep may overlap with what the node has shown.
   auto data = x.data().substr(offset_ - std::min(offset_, begin));
   if (!data.empty())
@@ -193,7 +196,7 @@ void task_output::remark(const char* what, output_step& out) const {
 
 void task_output::on_task(const proto::Task& x, output_step& out) {
   if (x.has_jobs() || x.has_pieces()) {
-    whole_ = x;
+    task_with_parts_ = x;
     out.ends = true;
   } else if (phase_ == phase::between) {
     if (x.attempt() > attempt_)
@@ -227,8 +230,8 @@ void task_output::on_unstarted(const proto::Task& x, output_step& out) {
 void task_output::on_inspected_task(const proto::Task& x, output_step& out) {
   if (attempt_ == 0)
     attempt_ = x.attempt();
-  if (refusal_in(failed_read_).code == ec::forbidden)
-    return end_with(refusal_in(failed_read_), out);
+  if (error_in_log_reply(failed_read_).code == ec::forbidden)
+    return end_step_with_error(error_in_log_reply(failed_read_), out);
   auto attempt
     = std::ranges::find(x.attempts(), attempt_, &proto::Attempt::number);
   phase_ = phase::read;
@@ -245,18 +248,18 @@ void task_output::on_inspected_task(const proto::Task& x, output_step& out) {
                     && (x.attempt() > attempt_ || !has_ended(x.state()));
     return has_more ? end_attempt(out) : end_without_run(x, out);
   }
-  auto code = refusal_in(failed_read_).code;
+  auto code = error_in_log_reply(failed_read_).code;
   if (!failed_read_.has_error() || code == ec::unreachable
       || code == ec::deadline_exceeded)
     return on_absent(x, *attempt, out);
   // The attempt may have started between the two replies.
   if (code != ec::not_found || std::exchange(reread_after_start_, true))
-    abandon_attempt_output(x, refusal_in(failed_read_), out);
+    abandon_attempt_output(x, error_in_log_reply(failed_read_), out);
 }
 
 void task_output::on_missing(const proto::Task& x,
                              const proto::Attempt& attempt, output_step& out) {
-  if (is_open(attempt)) {
+  if (is_unfinished_attempt(attempt)) {
     if (order_.follow == follow_mode::no)
       remark("has written no output yet", out);
     tail_.reset();
@@ -284,31 +287,31 @@ void task_output::on_missing(const proto::Task& x,
 void task_output::on_absent(const proto::Task& x, const proto::Attempt& attempt,
                             output_step& out) {
   // Either the node returns, or the attempt ends when its lease expires.
-  if (is_open(attempt) && order_.follow != follow_mode::no)
+  if (is_unfinished_attempt(attempt) && order_.follow != follow_mode::no)
     return catch_up(out);
   // The attempt may have ended between the two replies.
   auto may_be_old = failed_read_.has_log() ? !failed_read_.log().complete()
                                            : pace_->has_waited();
-  if (may_be_old && !is_open(attempt)
+  if (may_be_old && !is_unfinished_attempt(attempt)
       && !std::exchange(reread_after_end_, true))
     return;
   if (attempt.reason() == proto::NEVER_STARTED && !failed_read_.has_log())
     return end_attempt(out);
-  auto has_rest
-    = failed_read_.has_log() && begin_of_data(failed_read_.log()) <= offset_;
+  auto has_rest = failed_read_.has_log()
+                  && offset_of_reply_data(failed_read_.log()) <= offset_;
   if (!has_rest && !was_lost(attempt))
     if (auto pause = pace_->wait_for_node(attempt.node())) {
       out.pause = *pause;
       return;
     }
   if (failed_read_.has_error()) {
-    auto why = refusal_in(failed_read_);
+    auto why = error_in_log_reply(failed_read_);
     if (offset_ > 0)
       why.message = "the rest, if any, is missing: " + why.message;
     return abandon_attempt_output(x, std::move(why), out);
   }
   print(failed_read_.log(), out);
-  if (was_lost(attempt) || is_open(attempt))
+  if (was_lost(attempt) || is_unfinished_attempt(attempt))
     add_gap(
       "the last lines may be missing: the managers lost contact with node "
         + attempt.node() + " during attempt " + std::to_string(attempt_),
@@ -337,7 +340,7 @@ void task_output::abandon_attempt_output(const proto::Task& x, error why,
                                          output_step& out) {
   if (order_.follow != follow_mode::task
       || (has_ended(x.state()) && x.attempt() <= attempt_))
-    return end_with(std::move(why), out);
+    return end_step_with_error(std::move(why), out);
   add_gap(std::move(why.message), out);
   end_attempt(out);
 }
@@ -362,7 +365,7 @@ void task_output::end_without_run(const proto::Task& x, output_step& out) {
   if (has_ended(x.state()))
     why = " never ran, so it has no output: "
           + (x.has_error() ? x.error().message() : describe(x.reason()));
-  end_with({ec::not_found, "task " + order_.name + why}, out);
+  end_step_with_error({ec::not_found, "task " + order_.name + why}, out);
 }
 
 std::string task_output::attempt_name() const {

@@ -81,7 +81,7 @@ public:
   /// Once reading has ended: returns the task if it has jobs or pieces instead
   /// of output.
   const std::optional<proto::Task>& whole() const noexcept {
-    return whole_;
+    return task_with_parts_;
   }
 
   /// Once reading has ended: returns whether no node ever ran the task.
@@ -112,6 +112,7 @@ private:
 
   void add(output_item x, output_step& out);
 
+  /// Adds a remark about the attempt to *out*, unless the output has a label.
   void remark(const char* what, output_step& out) const;
 
   // -- the task ---------------------------------------------------------------
@@ -163,7 +164,7 @@ private:
   /// started, or to have ended.
   bool reread_after_start_ = false;
   bool reread_after_end_ = false;
-  std::optional<proto::Task> whole_;
+  std::optional<proto::Task> task_with_parts_;
   bool never_ran_ = false;
 };
 

@@ -11,9 +11,9 @@ progress_digest::progress_digest(const proto::ProgressState& x)
   : tree_(x.progress()),
     changed_ms_(x.progress().changed_ms()),
     named_(x.checkpoint()),
-    named_ms_(x.named_ms()),
+    checkpoint_named_ms_(x.named_ms()),
     result_{x.result(), x.result_lost()},
-    has_complained_(x.has_complained()) {
+    has_had_line_error_(x.has_complained()) {
   if (!x.complaint().empty())
     line_error_ = x.complaint();
 }
@@ -67,7 +67,7 @@ proto::CommandNews progress_digest::take_summary() {
   // No fallback to older files: a newer checkpoint may have been saved.
   checkpoints_.assign(named_.empty() ? 0 : 1, named_);
   auto out = take_news();
-  out.set_named_ms(named_ms_);
+  out.set_named_ms(checkpoint_named_ms_);
   return out;
 }
 
@@ -75,17 +75,17 @@ proto::ProgressState progress_digest::state() const {
   proto::ProgressState out;
   *out.mutable_progress() = progress();
   out.set_checkpoint(named_);
-  out.set_named_ms(named_ms_);
+  out.set_named_ms(checkpoint_named_ms_);
   out.set_result(result_.text);
   out.set_result_lost(result_.lost);
-  out.set_has_complained(has_complained_);
+  out.set_has_complained(has_had_line_error_);
   out.set_complaint(line_error_.value_or(""));
   return out;
 }
 
 bool progress_digest::add_checkpoint(std::string path, int64_t now_ms) {
   named_ = path;
-  named_ms_ = now_ms;
+  checkpoint_named_ms_ = now_ms;
   auto is_first = checkpoints_.empty();
   std::erase(checkpoints_, path);
   checkpoints_.insert(checkpoints_.begin(), std::move(path));
@@ -103,7 +103,7 @@ bool progress_digest::add_truncated(const std::string& text) {
 }
 
 bool progress_digest::record_line_error(const std::string& why) {
-  if (std::exchange(has_complained_, true))
+  if (std::exchange(has_had_line_error_, true))
     return false;
   line_error_ = why;
   return true;

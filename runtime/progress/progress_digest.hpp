@@ -74,6 +74,7 @@ public:
 private:
   bool add_checkpoint(std::string path, int64_t now_ms);
 
+  /// Records a progress line that was cut off for being too long.
   bool add_truncated(const std::string& text);
 
   bool record_line_error(const std::string& why);
@@ -84,11 +85,11 @@ private:
   std::vector<std::string> checkpoints_;
   /// The last checkpoint that was named, and when.
   std::string named_;
-  int64_t named_ms_ = 0;
+  int64_t checkpoint_named_ms_ = 0;
 
   result_given result_;
   std::optional<std::string> line_error_;
-  bool has_complained_ = false;
+  bool has_had_line_error_ = false;
 };
 
 } // namespace coppice

@@ -19,6 +19,7 @@ using E = request_effect;
 using W = request_role;
 
 constexpr bool barrier = true;
+/// Value of the column `barrier`: the leader needs no barrier first.
 constexpr bool at_once = false;
 
 // clang-format off

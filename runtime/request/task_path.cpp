@@ -51,16 +51,16 @@ result<proto::Task> only_task(const proto::Reply& x, const std::string& id) {
 
 path_finder::path_finder(std::vector<std::string> paths, bool stale)
   : paths_(std::move(paths)) {
-  question_.set_stale(stale);
+  pending_request_.set_stale(stale);
   advance();
 }
 
 void path_finder::on_reply(const proto::Reply& x) {
-  if (question_.has_get()) {
-    auto& id = question_.get().ids(0);
+  if (pending_request_.has_get()) {
+    auto& id = pending_request_.get().ids(0);
     tasks_.emplace(id, only_task(x, id));
   } else {
-    auto& run = runs_[question_.list().of()];
+    auto& run = runs_[pending_request_.list().of()];
     for (auto& job : x.list().tasks())
       run.ids.emplace(job.name(), job.id());
     run.next_page = x.list().next();
@@ -121,7 +121,7 @@ path_finder::finding path_finder::find_job(const std::string& run,
   if (auto job = jobs.ids.find(name); job != jobs.ids.end())
     return result<std::string>{job->second};
   if (!jobs.is_complete) {
-    auto& list = *question_.mutable_list();
+    auto& list = *pending_request_.mutable_list();
     list.set_of(run);
     list.set_limit(max_page_tasks);
     list.set_after(jobs.next_page);
@@ -162,8 +162,8 @@ path_finder::finding path_finder::find_piece(const proto::Pieces& all,
 const result<proto::Task>* path_finder::look_up(const std::string& id) {
   if (auto known = tasks_.find(id); known != tasks_.end())
     return &known->second;
-  question_.clear_kind();
-  question_.mutable_get()->add_ids(id);
+  pending_request_.clear_kind();
+  pending_request_.mutable_get()->add_ids(id);
   return nullptr;
 }
 

@@ -35,7 +35,7 @@ public:
 
   /// @pre `!is_done()`
   const proto::Request& next() const noexcept {
-    return question_;
+    return pending_request_;
   }
 
   /// @pre *x* does not refuse the request as a whole.
@@ -48,7 +48,7 @@ public:
   }
 
 private:
-  /// An id or an error; `nullopt` if `question_` must be answered first.
+  /// An id or an error; `nullopt` if `pending_request_` must be answered first.
   using finding = std::optional<result<std::string>>;
 
   /// The jobs of a run, as far as they have been listed.
@@ -80,7 +80,7 @@ private:
   std::vector<result<std::string>> found_;
   std::map<std::string, result<proto::Task>> tasks_;
   std::map<std::string, job_list> runs_;
-  proto::Request question_;
+  proto::Request pending_request_;
 };
 
 /// Returns the only task of a reply, or why there is none.

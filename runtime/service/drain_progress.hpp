@@ -17,6 +17,8 @@ struct services_left {
   std::string staying;
 };
 
+/// Returns the services that are still on *node*, split by whether another node
+/// can take them.
 services_left find_left(const std::string& node, const proto::NodesReply& nodes,
                         const proto::ServicesReply& services);
 

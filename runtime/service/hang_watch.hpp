@@ -22,11 +22,12 @@ public:
     // Caps the step: if this node was frozen, the process may have been, too.
     auto passed
       = std::min<time_point::duration>(now - last_update_, max_tick_gap);
-    auto is_still_silent = was_awaited_ && is_awaited && signs == signs_;
+    auto is_still_silent
+      = was_answer_awaited_ && is_awaited && signs == life_sign_count_;
     silence_ = is_still_silent ? silence_ + passed : time_point::duration{0};
     last_update_ = now;
-    signs_ = signs;
-    was_awaited_ = is_awaited;
+    life_sign_count_ = signs;
+    was_answer_awaited_ = is_awaited;
   }
 
   ms silence() const {
@@ -44,8 +45,8 @@ private:
 
   time_point last_update_{};
   time_point::duration silence_{0};
-  uint64_t signs_ = 0;
-  bool was_awaited_ = false;
+  uint64_t life_sign_count_ = 0;
+  bool was_answer_awaited_ = false;
 };
 
 } // namespace coppice

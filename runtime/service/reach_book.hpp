@@ -39,6 +39,7 @@ public:
 
 private:
   struct gateway_report {
+    /// The gateway's report expires `gateway_expiry` after this time.
     time_point asked{};
     /// For each unreachable node, when the gateway first reported it.
     std::map<worker_key, time_point> unreached{};

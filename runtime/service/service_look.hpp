@@ -51,6 +51,7 @@ struct service_look {
     return is_wanted(instance) && !row.stopped();
   }
 
+  /// Returns whether `places` has an entry for *instance*.
   bool has(uint32_t instance) const;
 
   /// Returns whether the row has *place* with this status.

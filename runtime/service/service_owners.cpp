@@ -12,7 +12,7 @@ namespace coppice {
 namespace {
 
 template <class T>
-T what_remains(T cap, T taken) {
+T remaining_below_cap(T cap, T taken) {
   return cap - std::min(cap, taken);
 }
 
@@ -37,11 +37,12 @@ proto::Room resources_of_services(const std::vector<proto::ServiceRow>& all,
 proto::ProductLimits minus_services(proto::ProductLimits x,
                                     const proto::Room& taken) {
   if (x.has_max_slots())
-    x.set_max_slots(what_remains(x.max_slots(), taken.slots()));
+    x.set_max_slots(remaining_below_cap(x.max_slots(), taken.slots()));
   if (x.has_max_ram_bytes())
-    x.set_max_ram_bytes(what_remains(x.max_ram_bytes(), taken.ram_mib() << 20));
+    x.set_max_ram_bytes(
+      remaining_below_cap(x.max_ram_bytes(), taken.ram_mib() << 20));
   if (x.has_max_gpus())
-    x.set_max_gpus(what_remains(x.max_gpus(), taken.gpus()));
+    x.set_max_gpus(remaining_below_cap(x.max_gpus(), taken.gpus()));
   return x;
 }
 

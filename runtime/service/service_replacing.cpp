@@ -17,7 +17,7 @@ namespace {
 
 using bond = service_origin::bond;
 
-void ask_to_leave(proto::ServicePlace& x) {
+void mark_instance_leaving(proto::ServicePlace& x) {
   x.set_status(proto::SERVICE_LEAVING);
   x.clear_why();
   x.clear_warning();
@@ -71,9 +71,9 @@ void service_planner::settle_overlaps(look& x) {
         || (x.row.spec().sticky()
             && has_been_ready(x, *next, min_healthy_of(x.row.spec())));
     if (!is_current)
-      ask_to_leave(*next);
+      mark_instance_leaving(*next);
     else if (has_passed && has_been_ready(x, *next, retry_.handover))
-      ask_to_leave(*old);
+      mark_instance_leaving(*old);
   }
 }
 
@@ -126,13 +126,13 @@ void service_planner::replace(look& x) {
         && (!must_run
             || (hosts.is_closing(place.node())
                 && !outlives_restart(x.row, place))))
-      ask_to_leave(place);
+      mark_instance_leaving(place);
     if (!must_run || x.twin_of(place))
       continue;
     auto must_go
       = is_staying(place) && !awaits_adoption(x, place) && is_due(x, place);
     if (must_go && (!overlaps || !has_started(place)))
-      ask_to_leave(place);
+      mark_instance_leaving(place);
     // A stopping instance whose successor has failed needs another one, since
     // it may take long to finish its requests.
     if (overlaps && (must_go || place.status() == proto::SERVICE_LEAVING))
@@ -156,7 +156,7 @@ void service_planner::add_successor(look& x, proto::ServicePlace& old) {
                       + std::to_string(instance)
                       + " stops before its successor starts, because node "
                       + old.node() + " has no room for both");
-    return ask_to_leave(old);
+    return mark_instance_leaving(old);
   }
   ++load_[next->node()];
   x.places.push_back(std::move(*next));

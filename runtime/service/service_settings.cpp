@@ -16,7 +16,7 @@ namespace {
 
 using std::chrono::milliseconds;
 
-milliseconds span_or(int64_t x, int64_t fallback) {
+milliseconds duration_or_default(int64_t x, int64_t fallback) {
   return milliseconds{x > 0 ? x : fallback};
 }
 
@@ -38,11 +38,11 @@ void clear_non_worker_keys(proto::ServiceSpec& x) {
 } // namespace
 
 milliseconds request_timeout_of(const proto::ServiceSpec& x) {
-  return span_or(x.request_timeout_ms(), 30'000);
+  return duration_or_default(x.request_timeout_ms(), 30'000);
 }
 
 milliseconds start_timeout_of(const proto::ServiceSpec& x) {
-  return span_or(x.start_timeout_ms(), 30'000);
+  return duration_or_default(x.start_timeout_ms(), 30'000);
 }
 
 milliseconds hang_timeout_of(const proto::ServiceSpec& x) {
@@ -68,7 +68,7 @@ milliseconds drain_of(const proto::ServiceSpec& x) {
 
 milliseconds stop_timeout_of(const proto::ServiceSpec& x,
                              milliseconds term_grace) {
-  return span_or(x.stop_timeout_ms(), term_grace.count());
+  return duration_or_default(x.stop_timeout_ms(), term_grace.count());
 }
 
 bool has_deploy_keys(const proto::ServiceSpec& x) {

@@ -25,6 +25,7 @@ std::chrono::milliseconds min_healthy_of(const proto::ServiceSpec& x);
 /// unhealthy before the deploy fails.
 std::chrono::milliseconds unhealthy_timeout_of(const proto::ServiceSpec& x);
 
+/// Returns the service's drain time, or the default.
 std::chrono::milliseconds drain_of(const proto::ServiceSpec& x);
 
 /// @param term_grace The node's default, used if the service sets no timeout.

@@ -14,6 +14,7 @@ class backlog_watch {
 public:
   using ms = std::chrono::milliseconds;
 
+  /// Counts tasks that joined the queue, and takes a sample if one is due.
   void arrived(int64_t tasks, ms now) {
     if (now - sampled_at_ >= min_sample_interval) {
       rises_ = balance_ > sampled_ ? rises_ + 1 : 0;
@@ -26,6 +27,7 @@ public:
     balance_ += tasks;
   }
 
+  /// Counts a task that left the queue.
   void started() {
     --balance_;
   }
@@ -37,6 +39,7 @@ public:
 
 private:
   static constexpr ms min_sample_interval{20'000};
+  /// The backlog counts as growing after rising in this many samples in a row.
   static constexpr auto min_rises = 3;
   static constexpr auto min_backlog_tasks = 10;
 

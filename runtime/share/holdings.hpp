@@ -19,10 +19,12 @@ inline void add_holdings(holdings& to, const holdings& more) {
     to[product] += size;
 }
 
+/// Converts an amount of resources from its protobuf form.
 inline resources from_room(const proto::Room& x) {
   return {x.slots(), x.ram_mib(), x.gpus()};
 }
 
+/// Converts an amount of resources to its protobuf form.
 inline proto::Room to_room(const resources& x) {
   proto::Room out;
   out.set_slots(x.slots);

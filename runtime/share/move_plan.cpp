@@ -29,7 +29,7 @@ public:
         sites_[x.worker].staying.push_back(&x);
   }
 
-  double level_of(uint32_t product, const resources& more = {}) {
+  double fair_share_level_of(uint32_t product, const resources& more = {}) {
     return shares_.level_with(product, held(product) + more);
   }
 
@@ -79,7 +79,8 @@ private:
   }
 
   std::tuple<double, int, int64_t> cost_of(const movable* x) {
-    return {-level_of(x->key.task.product), x->priority, x->lost_work_ms};
+    return {-fair_share_level_of(x->key.task.product), x->priority,
+            x->lost_work_ms};
   }
 
   bool is_cheaper(const victims& x, const victims& y) {
@@ -94,7 +95,7 @@ private:
     if (product == x.product)
       return y.priority < x.priority;
     return shares_.level_with(product, held(product).less(freed[product]))
-             > level_of(x.product, x.size)
+             > fair_share_level_of(x.product, x.size)
            || (held(x.product).slots == 0 && !x.is_preemptible && !y.has_moved);
   }
 
@@ -139,7 +140,8 @@ choose_preemptions(std::vector<unmet_demand> needs,
   std::vector<planned_preemption> out;
   for (auto i = 0; i < max_planned_tasks && !needs.empty(); ++i) {
     auto next = std::ranges::min_element(needs, {}, [&](auto& x) {
-      return std::pair{planner.level_of(x.product), -int64_t{x.priority}};
+      return std::pair{planner.fair_share_level_of(x.product),
+                       -int64_t{x.priority}};
     });
     auto room = planner.place(*next);
     if (!room || next->count-- <= 1)

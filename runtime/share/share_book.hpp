@@ -77,6 +77,7 @@ public:
   /// Puts a product behind the others of its level.
   void count_served(uint32_t product);
 
+  /// Records that a task of *product* ended, and whether it was a short one.
   void count_end(uint32_t product, bool was_short, ms now);
 
   /// Returns the products whose ranks may have improved since the last call.

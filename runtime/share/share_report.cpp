@@ -14,7 +14,7 @@ namespace {
 /// Shorter waits are not reported.
 constexpr int64_t long_wait_ms = 60'000;
 
-std::string describe_standing(const fair_share_info& x) {
+std::string describe_share_and_allocation(const fair_share_info& x) {
   auto out = "product " + x.product + " has share "
              + std::to_string(share_of(x.limits)) + ", and holds ";
   for (auto what : all_resources)
@@ -51,7 +51,7 @@ void explain_share(const fair_share_info& x, int64_t now_ms,
   explain_cap(x, out);
   if (out.stuck())
     return;
-  out.add_lines(describe_standing(x));
+  out.add_lines(describe_share_and_allocation(x));
   auto note = [&](const std::string& text, int64_t since_ms) {
     auto& y = *out.add_concerns();
     y.set_weight(proto::Concern::NOTICE);

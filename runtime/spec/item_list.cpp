@@ -23,7 +23,7 @@ namespace coppice {
 
 namespace {
 
-constexpr std::string_view utf8_list_mark = "\xEF\xBB\xBF";
+constexpr std::string_view list_byte_order_mark = "\xEF\xBB\xBF";
 
 constexpr std::string_view item_line_ends = "\r\n";
 
@@ -45,12 +45,13 @@ bool is_utf16_list(std::string_view x) {
   return false;
 }
 
-std::string_view without_list_mark(std::string_view x) {
-  return x.substr(x.starts_with(utf8_list_mark) ? utf8_list_mark.size() : 0);
+std::string_view without_list_bom(std::string_view x) {
+  return x.substr(
+    x.starts_with(list_byte_order_mark) ? list_byte_order_mark.size() : 0);
 }
 
-result<> cut_items(std::string_view text, std::string_view separators,
-                   proto::Split& out) {
+result<> split_text_into_items(std::string_view text,
+                               std::string_view separators, proto::Split& out) {
   while (!text.empty()) {
     auto item = text.substr(0, text.find_first_of(separators));
     text.remove_prefix(std::min(item.size() + 1, text.size()));
@@ -88,8 +89,8 @@ result<> read_json_items(std::string_view x, proto::Split& out) {
   return ok();
 }
 
-result<> read_split(std::string_view text, proto::Split& out) {
-  auto x = trim_json(without_list_mark(text));
+result<> parse_split_text(std::string_view text, proto::Split& out) {
+  auto x = trim_json(without_list_bom(text));
   if (x.starts_with('['))
     return read_json_items(x, out);
   if (x.find_first_not_of("0123456789") != x.npos) {
@@ -110,21 +111,21 @@ result<> read_split(std::string_view text, proto::Split& out) {
 
 result<> read_items(std::string_view bytes, proto::Split& out) {
   auto decoded = is_utf16_list(bytes) ? decode_text(bytes)
-                                      : std::string{without_list_mark(bytes)};
+                                      : std::string{without_list_bom(bytes)};
   std::string_view text = decoded;
   if (text.find('\0') == text.npos)
-    return cut_items(text, item_line_ends, out);
+    return split_text_into_items(text, item_line_ends, out);
   // Programs such as echo add a line end.
   text = text.substr(0, text.find_last_not_of(item_line_ends) + 1);
   if (text.find_first_of(item_line_ends, text.rfind('\0')) != text.npos)
     return bad_list("the list has lines as well as NUL bytes; end each item "
                     "with a NUL byte, or none");
-  return cut_items(text, {"\0", 1}, out);
+  return split_text_into_items(text, {"\0", 1}, out);
 }
 
 result<proto::Split> parse_split(std::string_view text) {
   proto::Split out;
-  if (auto okay = read_split(text, out); !okay)
+  if (auto okay = parse_split_text(text, out); !okay)
     return bad_list("split: " + okay.error().message);
   return out;
 }

@@ -116,6 +116,7 @@ result<> check_continue_on(const proto::TaskSpec& spec) {
   return ok();
 }
 
+/// The values of the column `changes_result`.
 constexpr bool same_result = false;
 constexpr bool other_result = true;
 

@@ -10,7 +10,7 @@ namespace coppice {
 std::optional<proto::Vital> leak_watch::measured(uint64_t bytes, uint64_t ram,
                                                  time_point now) {
   auto hundredth = ram / 100;
-  if (has_found_ || hundredth == 0 || bytes < 80 * hundredth) {
+  if (has_found_leak_ || hundredth == 0 || bytes < 80 * hundredth) {
     mark_ = 0;
     return std::nullopt;
   }
@@ -20,7 +20,7 @@ std::optional<proto::Vital> leak_watch::measured(uint64_t bytes, uint64_t ram,
   }
   if (bytes < std::max(90 * hundredth, mark_ + hundredth))
     return std::nullopt;
-  has_found_ = true;
+  has_found_leak_ = true;
   auto seconds
     = std::max(std::chrono::duration<double>{now - marked_at_}.count(), 0.001);
   auto rate = static_cast<double>(bytes - mark_) / seconds;

@@ -28,7 +28,7 @@ private:
   uint64_t mark_ = 0;
   time_point marked_at_;
 
-  bool has_found_ = false;
+  bool has_found_leak_ = false;
 };
 
 } // namespace coppice

@@ -33,8 +33,10 @@ public:
 
   void add(const usage_sample& x);
 
+  /// Records when the command last wrote output, which also counts as activity.
   void wrote_output(int64_t at_ms);
 
+  /// Records when the command was last active.
   void made_progress(int64_t at_ms);
 
   /// Returns the current usage if it has changed enough to be reported. An idle

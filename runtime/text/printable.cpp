@@ -20,7 +20,7 @@ bool changes_direction(uint32_t x) {
          || (x >= 0x2028 && x <= 0x202E) || (x >= 0x2066 && x <= 0x2069);
 }
 
-std::string hexed(const char* format, uint32_t x) {
+std::string format_as_hex(const char* format, uint32_t x) {
   std::array<char, 16> buffer{};
   std::snprintf(buffer.data(), buffer.size(), format, x);
   return buffer.data();
@@ -35,9 +35,9 @@ void append_printable(std::string& out, std::string_view bytes,
   else if (point == '\r')
     out += "\\r";
   else if (point < 0x20 || (point >= 0x7F && point < 0xA0))
-    out += hexed("\\x%02X", point);
+    out += format_as_hex("\\x%02X", point);
   else if (changes_direction(point))
-    out += hexed("\\u{%04X}", point);
+    out += format_as_hex("\\u{%04X}", point);
   else
     out += bytes;
 }
@@ -50,7 +50,7 @@ std::string printable(std::string_view text) {
   while (!text.empty()) {
     auto x = first_utf8(text);
     if (x.size == 0) {
-      result += hexed("\\x%02X", static_cast<unsigned char>(text[0]));
+      result += format_as_hex("\\x%02X", static_cast<unsigned char>(text[0]));
       text.remove_prefix(1);
       continue;
     }

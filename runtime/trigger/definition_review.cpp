@@ -30,7 +30,7 @@ namespace {
 
 using warning_list = std::vector<std::string>;
 
-error mistake(const std::string& key, const std::string& what) {
+error definition_key_error(const std::string& key, const std::string& what) {
   return {ec::invalid_argument, key + ": " + what};
 }
 
@@ -86,11 +86,11 @@ result<> check_job_task(const proto::FlowJob& x) {
 
 result<> check_arguments(const proto::FlowJob& x, const proto::Flow& inner) {
   if (auto okay = check_parameter_names(inner, x.with()); !okay)
-    return mistake("with", okay.error().message);
+    return definition_key_error("with", okay.error().message);
   for (auto& [name, fallback] : inner.parameters())
     if (fallback.empty() && !x.with().contains(name))
-      return mistake("with",
-                     inner.name() + " needs the parameter " + in_quotes(name));
+      return definition_key_error("with", inner.name() + " needs the parameter "
+                                            + in_quotes(name));
   return ok();
 }
 
@@ -101,7 +101,7 @@ check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs,
     if (auto okay = check_condition(
           text, [&](auto& name) { return of.parameters().contains(name); });
         !okay)
-      return mistake("when", okay.error().message);
+      return definition_key_error("when", okay.error().message);
   return ok();
 }
 
@@ -140,7 +140,7 @@ bool is_started_by_nodes(const proto::Schedule& x) {
 
 // -- warnings -----------------------------------------------------------------
 
-bool is_value_of_run(std::string_view name) {
+bool is_run_placeholder(std::string_view name) {
   return name == "date" || name == "time" || name == "run" || name == "event"
          || name.starts_with("event.");
 }
@@ -227,7 +227,7 @@ void warn_of_periods(const proto::Flow& x, warning_list& out) {
 warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   auto out = task_warnings(x.task(), [&](std::string_view name) {
     auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
-    return is_value_of_run(name)
+    return is_run_placeholder(name)
            || flow.parameters().contains(std::string{name})
            || name.ends_with(".result") || name.ends_with(".state")
            || (is_of_piece && is_split(x));
@@ -255,8 +255,8 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   return out;
 }
 
-void add_operator_word(const std::string& path, const proto::TaskSpec& x,
-                       warning_list& out) {
+void warn_of_shell_operator(const std::string& path, const proto::TaskSpec& x,
+                            warning_list& out) {
   if (auto text = find_operator_word(x.exec()); !text.empty())
     out.push_back(path + "command: " + text);
 }
@@ -269,7 +269,7 @@ result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
     auto okay = check_new_job(x, job, find);
     if (okay && has_own_nodes
         && !(job.task().node() + job.options().node()).empty())
-      okay = mistake("node", node_conflicts_with_where);
+      okay = definition_key_error("node", node_conflicts_with_where);
     if (!okay)
       return error{okay.error().code,
                    "jobs." + job.name() + "." + okay.error().message};
@@ -285,7 +285,7 @@ result<> check_new_definition(const proto::Trigger& x) {
   if (auto okay = check_conditions(x.schedule().when()); !okay || !x.has_task())
     return okay;
   if (is_for_nodes(x) && !x.task().node().empty())
-    return mistake("node", node_conflicts_with_where);
+    return definition_key_error("node", node_conflicts_with_where);
   return check_sample_task(x.task(), false);
 }
 
@@ -304,7 +304,7 @@ std::vector<std::string> warnings_of(const proto::Flow& x) {
 }
 
 std::vector<std::string> warnings_of(const proto::Trigger& x) {
-  auto out = task_warnings(x.task(), is_value_of_run);
+  auto out = task_warnings(x.task(), is_run_placeholder);
   warn_of_conditions("when", x.schedule().when(), out);
   if (auto okay = check_trigger_dates(x); !okay)
     out.push_back(okay.error().message);
@@ -321,7 +321,7 @@ std::vector<std::string> warnings_of_stored(const proto::Flow& x,
                                             const flow_finder& find) {
   auto out = warnings_of(x);
   for (auto& job : x.jobs())
-    add_operator_word("jobs." + job.name() + ".", job.task(), out);
+    warn_of_shell_operator("jobs." + job.name() + ".", job.task(), out);
   if (auto okay = check_new_definition(x, find); !okay)
     out.push_back(okay.error().message);
   return out;
@@ -329,7 +329,7 @@ std::vector<std::string> warnings_of_stored(const proto::Flow& x,
 
 std::vector<std::string> warnings_of_stored(const proto::Trigger& x) {
   auto out = warnings_of(x);
-  add_operator_word("", x.task(), out);
+  warn_of_shell_operator("", x.task(), out);
   if (auto okay = check_new_definition(x); !okay)
     out.push_back(okay.error().message);
   return out;

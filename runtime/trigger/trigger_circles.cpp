@@ -78,7 +78,7 @@ void trigger_circles::add(const proto::Flow& x) {
     if (job.flow().empty() || !job.when().empty()
         || job.run_if() == proto::ANY_FAILED)
       continue;
-    is_possible_ = true;
+    may_form_circle_ = true;
     link({kind::flow, x.name()}, {kind::flow, job.flow()});
     link({kind::flow, job.flow()}, {kind::end, job.flow()});
   }
@@ -101,7 +101,7 @@ void trigger_circles::add(const proto::Trigger& x) {
       link({kind::end, event.substr(ended_prefix.size())}, self);
   if (edges_.size() == before)
     return;
-  is_possible_ = true;
+  may_form_circle_ = true;
   link(self, {kind::end, x.name()});
   if (x.flow().empty())
     return;

@@ -23,7 +23,7 @@ public:
 
   /// Returns whether the change can be part of a circle at all.
   bool is_possible() const {
-    return is_possible_;
+    return may_form_circle_;
   }
 
   /// Adds a stored definition, unless the change replaces or removes it.
@@ -52,7 +52,7 @@ private:
 
   std::set<vertex> changed_;
 
-  bool is_possible_ = false;
+  bool may_form_circle_ = false;
 };
 
 } // namespace coppice

@@ -45,6 +45,8 @@ struct runner_options {
   std::function<uint64_t()> next_launch_id;
   std::chrono::milliseconds term_grace{10'000};
   std::chrono::milliseconds stop_budget{15'000};
+  /// How long an attempt may wait for a slot before it is given back to the
+  /// manager.
   std::chrono::milliseconds slot_patience{200};
 };
 

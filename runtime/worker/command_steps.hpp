@@ -256,6 +256,8 @@ private:
 
   spec_ptr spec_;
 
+  /// Whether an exit that a signal may have caused waits in the phase
+  /// `exit_held`.
   bool holds_exits_;
 
   bool is_adopted_;
@@ -284,7 +286,7 @@ private:
   /// The source of the checkpoint that has not been read yet, and of the one
   /// that the current job reads or stores.
   checkpoint_source unread_ = checkpoint_source::none;
-  checkpoint_source in_job_ = checkpoint_source::none;
+  checkpoint_source job_checkpoint_source_ = checkpoint_source::none;
 
   /// The newest checkpoint was given up, because the command had succeeded or
   /// was killed.
@@ -331,6 +333,7 @@ private:
 
   /// Number of checkpoints that were not saved, and when one was last noted.
   uint64_t unsaved_count_ = 0;
+  /// When unsaved work was last noted; limits such notes to one a minute.
   time_point unsaved_noted_at_;
 };
 

@@ -32,8 +32,8 @@ bool stores_checkpoint(command_job x) {
 void command_steps::advance(command_step& step) {
   if (job_ != command_job::none)
     return;
-  in_job_ = std::exchange(unread_, checkpoint_source::none);
-  if (in_job_ != checkpoint_source::none)
+  job_checkpoint_source_ = std::exchange(unread_, checkpoint_source::none);
+  if (job_checkpoint_source_ != checkpoint_source::none)
     return begin_job(step, command_job::read_checkpoint);
   if (!has_end())
     return;
@@ -146,8 +146,11 @@ void command_steps::on_checkpoint_read(command_step& step,
   for (auto& why : problems)
     report_unsaved(step, why);
   if (bytes)
-    step.emit(run_checkpoint{
-      std::move(*bytes), {}, {}, in_job_ == checkpoint_source::replay});
+    step.emit(
+      run_checkpoint{std::move(*bytes),
+                     {},
+                     {},
+                     job_checkpoint_source_ == checkpoint_source::replay});
   has_skipped_checkpoint_ = is_large && is_success();
   if (is_large && !is_success())
     begin_job(step, command_job::store_checkpoint);
@@ -169,8 +172,10 @@ void command_steps::on_checkpoint_stored(command_step& step,
     leave_folder(step,
                  has_no_files ? folder_use::none : folder_use::saved_work);
   if (tree) {
-    run_checkpoint saved{
-      {}, {}, std::move(tree), in_job_ == checkpoint_source::replay};
+    run_checkpoint saved{{},
+                         {},
+                         std::move(tree),
+                         job_checkpoint_source_ == checkpoint_source::replay};
     saved.info.emplace().set_is_orderly(is_last_copy && is_orderly_);
     step.emit(std::move(saved));
   } else if (failure && !is_job_cancelled_) {

@@ -27,7 +27,7 @@ void copy_schedule::record_pause(time_point now, bool is_paused) {
 void copy_schedule::record(time_point now, bool is_new,
                            const std::optional<error>& failure) {
   if (auto paused = std::exchange(paused_, {});
-      may_lengthen_ && paused.count() > 0)
+      may_lengthen_period_ && paused.count() > 0)
     period_ = std::max<std::chrono::milliseconds>(
       min_period_, std::chrono::ceil<std::chrono::seconds>(100 * paused));
   due_at_ = now + period_;

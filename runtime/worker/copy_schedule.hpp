@@ -26,7 +26,7 @@ public:
     : min_period_(period),
       period_(period),
       has_copy_(has_copy),
-      may_lengthen_(may_lengthen) {}
+      may_lengthen_period_(may_lengthen) {}
 
   /// Records the start of the command. An adopted command is copied at once,
   /// because its last copy may be old.
@@ -61,7 +61,7 @@ private:
   std::chrono::milliseconds period_;
 
   bool has_copy_;
-  bool may_lengthen_;
+  bool may_lengthen_period_;
 
   /// Set while the command is paused.
   std::optional<time_point> paused_at_;

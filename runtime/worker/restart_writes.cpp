@@ -24,7 +24,7 @@ bool restart_writes::record_poll(time_point now,
   }
   std::erase_if(busy_,
                 [&](auto& x) { return now - x.second.last >= min_idle_time; });
-  has_constant_files_ = std::ranges::any_of(busy_, [&](auto& x) {
+  has_constantly_written_files_ = std::ranges::any_of(busy_, [&](auto& x) {
     return is_most_of_run(x.second.first, x.second.last);
   });
   if (is_writing) {
@@ -32,7 +32,7 @@ bool restart_writes::record_poll(time_point now,
     return is_most_of_run(*writing_since_, now);
   }
   if (!writing_since_)
-    return has_constant_files_ && writes_ < 2;
+    return has_constantly_written_files_ && writes_ < 2;
   writing_since_.reset();
   gaps_ = {gaps_[1], now - last_write_};
   last_write_ = now;
@@ -45,7 +45,7 @@ restart_writes::time_point restart_writes::end_of_wait(time_point now,
   auto give_up_at = last_write_ + 2 * interval();
   // A single write long ago was part of the command's start.
   auto has_no_interval
-    = writes_ < 2 && !has_constant_files_ && give_up_at <= now;
+    = writes_ < 2 && !has_constantly_written_files_ && give_up_at <= now;
   if (writing_since_ || has_no_interval)
     return std::min(limit,
                     now + std::min<duration>(now - started_, max_first_wait));

@@ -62,7 +62,7 @@ private:
   /// Set during a write.
   std::optional<time_point> writing_since_;
 
-  bool has_constant_files_ = false;
+  bool has_constantly_written_files_ = false;
 
   uint64_t writes_ = 0;
 

@@ -15,8 +15,8 @@ namespace coppice {
 
 namespace {
 
-const proto::VitalsRequest* report_of(const std::string& node,
-                                      const regeneration_scene& scene) {
+const proto::VitalsRequest*
+find_vitals_report(const std::string& node, const regeneration_scene& scene) {
   auto i = std::ranges::find(scene.said, node, &proto::VitalsRequest::node);
   return i == scene.said.end() ? nullptr : *i;
 }
@@ -25,7 +25,7 @@ const proto::VitalsRequest* report_of(const std::string& node,
 /// is rebuilt; empty if it can.
 std::string why_manager_not_ready(const std::string& other,
                                   const regeneration_scene& scene) {
-  auto* said = report_of(other, scene);
+  auto* said = find_vitals_report(other, scene);
   auto* node = find_node(scene.nodes, other);
   if (!said || !node)
     return "manager " + other + " is not healthy";
@@ -83,19 +83,19 @@ damage_permit::review(const regeneration_scene& scene,
     out->set_reason(clean_utf8(x->damage(), max_regeneration_words));
   }
   if (!out || !may_begin(*out, scene, policy)) {
-    check_ = 0; // A later permit needs a later check.
+    pending_check_id_ = 0; // A later permit needs a later check.
     return std::nullopt;
   }
   // State time only grows, so no two leaders use the same id for a check.
-  if (check_ == 0)
-    check_ = static_cast<uint64_t>(now_ms) + 1;
+  if (pending_check_id_ == 0)
+    pending_check_id_ = static_cast<uint64_t>(now_ms) + 1;
   auto has_checked = [&](const known_manager& x) {
     return x.name == out->node()
-           || report_of(x.name, scene)->checked() == check_;
+           || find_vitals_report(x.name, scene)->checked() == pending_check_id_;
   };
   if (!std::ranges::all_of(scene.managers, has_checked))
     return std::nullopt;
-  check_ = 0;
+  pending_check_id_ = 0;
   return out;
 }
 

@@ -35,14 +35,14 @@ public:
   /// Returns the id of the data check that the other managers must complete; 0
   /// if none is pending.
   uint64_t check() const noexcept {
-    return check_;
+    return pending_check_id_;
   }
 
   /// Returns why *node* gets no permit; empty if nothing is against it.
   std::string refusal(const std::string& node) const;
 
 private:
-  uint64_t check_ = 0;
+  uint64_t pending_check_id_ = 0;
 
   std::map<std::string, std::string> refusals_;
 };

@@ -28,6 +28,8 @@ struct leave_times {
   std::chrono::milliseconds requests{0};
 };
 
+/// Returns how long a stopping instance may take to finish its streams and its
+/// requests.
 leave_times leave_times_of(const proto::ServiceSpec& x);
 
 } // namespace coppice
