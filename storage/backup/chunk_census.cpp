@@ -46,7 +46,8 @@ void add_parents(const closed_tables& in, id_set& ids) {
   });
 }
 
-std::vector<task_id> tasks_with(const closed_tables& in, const id_set& trees) {
+std::vector<task_id> tasks_using_trees(const closed_tables& in,
+                                       const id_set& trees) {
   std::vector<task_id> out;
   auto is_hit = [&](auto& id) { return trees.contains(id); };
   std::ignore = scan_table(in, table::task_files, [&](auto key, auto value) {
@@ -99,7 +100,7 @@ std::string describe_missing(const closed_tables& in,
   }
   add_parents(in, ids);
   std::string tasks;
-  for (auto& id : tasks_with(in, ids))
+  for (auto& id : tasks_using_trees(in, ids))
     tasks += ' ' + to_string(id);
   return render_bytes(bytes) + " of stored files are missing or damaged; "
          + (tasks.empty() ? "no task has them"

@@ -15,6 +15,7 @@
 
 namespace coppice {
 
+/// Read access to the tables of groups that are not open in a running manager.
 struct closed_tables {
   std::vector<std::string> groups;
 

@@ -14,13 +14,13 @@ namespace coppice {
 
 namespace {
 
-constexpr auto lost_mark_name = "LOST";
+constexpr auto lost_marker_file_name = "LOST";
 
 error missing_file_error(const std::filesystem::path& file) {
   return {ec::corrupt_store, "'" + file.string() + "' is missing or empty"};
 }
 
-uint64_t applied_in(const file_findings& x) {
+uint64_t applied_index_in(const file_findings& x) {
   auto row = x.meta.find(applied_key);
   auto end = row == x.meta.end() ? std::nullopt : decode_log_base(row->second);
   return end ? end->position.index : 0;
@@ -30,7 +30,7 @@ uint64_t applied_in(const file_findings& x) {
 
 result<> mark_log_as_lost(const std::filesystem::path& folder,
                           const error& why) {
-  return replace_file(folder / lost_mark_name, why.message);
+  return replace_file(folder / lost_marker_file_name, why.message);
 }
 
 result<group_findings> check_group(const std::filesystem::path& folder,
@@ -47,9 +47,9 @@ result<group_findings> check_group(const std::filesystem::path& folder,
   group_findings out{std::move(log.value()), std::move(rows.value())};
   if (had_log && !out.log.damage && out.log.file.format == 0)
     out.log.damage = missing_file_error(out.log.file.file);
-  if (auto why = read_file(folder / lost_mark_name))
+  if (auto why = read_file(folder / lost_marker_file_name))
     out.log.damage = error{ec::corrupt_store, why.value()};
-  auto applied = applied_in(out.tables);
+  auto applied = applied_index_in(out.tables);
   auto base = out.log.base.position.index;
   if (out.tables.broken || applied >= base)
     return out;

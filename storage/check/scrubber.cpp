@@ -59,21 +59,21 @@ void scrubber::check_all(uint64_t number) {
 void scrubber::run() {
   using clock = std::chrono::steady_clock;
   clock::duration rest = min_step_delay_;
-  uint64_t begun = 0;
+  uint64_t started_check = 0;
   std::unique_lock guard{lock_};
   for (;;) {
     wake_.wait_for(guard, rest,
-                   [&] { return is_stopping_ || asked_ != begun; });
+                   [&] { return is_stopping_ || asked_ != started_check; });
     if (is_stopping_)
       return;
     auto groups = groups_;
     // A pass also fails while a replica is being replaced, so it is repeated.
-    begun = asked_;
-    auto is_asked = begun != 0 && begun != checked_;
+    started_check = asked_;
+    auto is_asked = started_check != 0 && started_check != checked_;
     guard.unlock();
     auto start = clock::now();
     if (is_asked && pass(groups))
-      checked_ = begun;
+      checked_ = started_check;
     else if (step(groups))
       rest = conversion_delay;
     else

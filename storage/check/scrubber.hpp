@@ -69,6 +69,7 @@ private:
   /// intact.
   bool pass(const group_map& groups) const;
 
+  /// Checks all of *file*, and returns whether it is intact and still exists.
   bool is_whole(lmdb_env& file) const;
 
   const std::chrono::milliseconds min_step_delay_;

@@ -64,16 +64,16 @@ std::optional<size_t> decode_header(std::string_view in, uint64_t salt) {
   return its_salt == salt ? end : 0;
 }
 
-size_t first_record(bool has_header) {
+size_t first_record_offset(bool has_header) {
   return has_header ? wal_block_bytes : 0;
 }
 
-size_t record_bytes(size_t body) {
+size_t padded_record_bytes(size_t body) {
   return (record_head_bytes + body + wal_block_bytes - 1) / wal_block_bytes
          * wal_block_bytes;
 }
 
-std::string record_head(uint64_t salt, std::string_view body) {
+std::string encode_record_head(uint64_t salt, std::string_view body) {
   std::string out;
   append_big_endian(out, salt, static_cast<uint32_t>(body.size()),
                     crc_of(body));
@@ -87,8 +87,8 @@ std::string encode_record(uint64_t salt, std::span<const log_entry> xs) {
                       static_cast<uint32_t>(x.bytes().size()));
     body += x.bytes();
   }
-  auto out = record_head(salt, body) + body;
-  out.resize(record_bytes(body.size()));
+  auto out = encode_record_head(salt, body) + body;
+  out.resize(padded_record_bytes(body.size()));
   return out;
 }
 
@@ -99,7 +99,7 @@ std::optional<std::string_view> record_body(std::string_view blocks,
     return std::nullopt;
   auto body
     = blocks.substr(record_head_bytes, read_big_endian<uint32_t>(blocks, 8));
-  if (!blocks.starts_with(record_head(salt, body)))
+  if (!blocks.starts_with(encode_record_head(salt, body)))
     return std::nullopt;
   return body;
 }
@@ -124,14 +124,14 @@ bool decode_record(std::string_view body, std::vector<log_entry>& out) {
 bool decode_wal(std::string_view all, uint64_t salt, bool has_header,
                 std::vector<log_entry>& out) {
   auto synced = has_header ? decode_header(all, salt) : 0;
-  auto end = first_record(has_header);
+  auto end = first_record_offset(has_header);
   for (auto at = end; at < all.size(); at += wal_block_bytes) {
     auto body = at < end ? std::nullopt : record_body(all.substr(at), salt);
     if (!body)
       continue;
     if (at != end || !decode_record(*body, out))
       return false;
-    end += record_bytes(body->size());
+    end += padded_record_bytes(body->size());
   }
   return synced && end >= *synced;
 }
@@ -141,7 +141,7 @@ bool decode_wal(std::string_view all, uint64_t salt, bool has_header,
 wal_file::wal_file(std::filesystem::path file, bool has_header)
   : path_(std::move(file)),
     fd_(::open(path_.c_str(), O_RDWR | O_CLOEXEC)),
-    begin_(first_record(has_header)) {
+    begin_(first_record_offset(has_header)) {
   // nop
 }
 
@@ -214,7 +214,7 @@ bool wal_file::append(std::span<const log_entry> xs) {
   size_t body = 0;
   for (auto& x : xs)
     body += entry_head_bytes + x.bytes().size();
-  auto size = record_bytes(body);
+  auto size = padded_record_bytes(body);
   if (!salt_ || size > max_record_bytes || end_ + size > wal_bytes
       || !write_all(fd_.get(), end_, encode_record(*salt_, xs), path_)
       || ::fdatasync(fd_.get()) != 0) {

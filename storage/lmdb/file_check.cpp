@@ -51,20 +51,21 @@ public:
   }
 
 private:
-  error damaged(std::string_view what) const {
+  error damaged_file_error(std::string_view what) const {
     return file_is_damaged(file_.name, what);
   }
 
-  result<> walk_whole(const lmdb_pages::tree& x, const tree_walk::visitor& f) {
+  result<> walk_whole_tree(const lmdb_pages::tree& x,
+                           const tree_walk::visitor& f) {
     auto rest = tree_walk{pages_, x, f}.run({}, check_step{}.bytes_per_table);
     return rest ? result<>{ok()} : rest.error();
   }
 
   result<> read_tables() {
-    return walk_whole(head_.tables, [this](const node& x) -> result<> {
+    return walk_whole_tree(head_.tables, [this](const node& x) -> result<> {
       auto tree = x.is_table ? lmdb_pages::decode_tree(x.value) : std::nullopt;
       if (!tree)
-        return damaged("its list of tables is invalid");
+        return damaged_file_error("its list of tables is invalid");
       tables_.emplace(x.key, *tree);
       return ok();
     });
@@ -73,10 +74,10 @@ private:
   /// LMDB would overwrite a page that is wrongly listed as free.
   result<> check_free_pages() {
     uint64_t free = 0;
-    auto done = walk_whole(head_.free, [&](const node& x) -> result<> {
+    auto done = walk_whole_tree(head_.free, [&](const node& x) -> result<> {
       auto count = lmdb_pages::number_at(x.value, 0);
       if (count >= x.value.size() / sizeof(count))
-        return damaged("its list of free pages is invalid");
+        return damaged_file_error("its list of free pages is invalid");
       for (size_t i = 1; i <= count; ++i, ++free)
         if (auto taken
             = pages_.take(lmdb_pages::number_at(x.value, i * sizeof(count)));
@@ -86,15 +87,15 @@ private:
     });
     // LMDB need not write the free pages at the end.
     if (done && head_.last_page >= file_.size / head_.page_bytes + free)
-      return damaged("it is shorter than its header says");
+      return damaged_file_error("it is shorter than its header says");
     return done;
   }
 
   result<> read_meta() {
     auto i = tables_.find(meta_table_name);
     if (i == tables_.end())
-      return damaged("the table 'meta' is missing");
-    auto done = walk_whole(i->second, [this](const node& x) -> result<> {
+      return damaged_file_error("the table 'meta' is missing");
+    auto done = walk_whole_tree(i->second, [this](const node& x) -> result<> {
       out_.meta.emplace(x.key, x.value);
       return ok();
     });
@@ -102,7 +103,7 @@ private:
     // An empty file results from a crash during its creation.
     if (!done || (out_.meta.empty() && tables_.empty()))
       return done;
-    if (done = read_mark(); !done)
+    if (done = read_format_and_checksum_mark(); !done)
       return done;
     lmdb_table meta{meta_table_name, 0};
     for (auto& [key, value] : out_.meta) {
@@ -117,10 +118,10 @@ private:
     return ok();
   }
 
-  result<> read_mark() {
+  result<> read_format_and_checksum_mark() {
     auto format = out_.meta.find(format_row_key);
     if (format == out_.meta.end() || format->second.size() != sizeof(uint32_t))
-      return damaged("its format is missing");
+      return damaged_file_error("its format is missing");
     auto number = read_big_endian<uint32_t>(format->second, 0);
     if (auto row = out_.meta.find(mark_row_key); row != out_.meta.end())
       if (std::string_view x = row->second; x.size() > row_checksum_bytes)
@@ -129,7 +130,7 @@ private:
     auto needs_mark
       = file_.checksums_from != 0 && number >= file_.checksums_from;
     if (number == 0 || (mark_.exists() ? mark_.format != number : needs_mark))
-      return damaged("its format does not fit its checksums");
+      return damaged_file_error("its format does not fit its checksums");
     out_.format = number;
     out_.has_checksums = mark_.is_complete;
     return ok();
@@ -141,8 +142,8 @@ private:
     lmdb_table table{name, tree.flags};
     tree_walk::visitor check = [&](const node& x) -> result<> {
       if (x.is_table)
-        return damaged("a row of the table '" + printable(name)
-                       + "' is invalid");
+        return damaged_file_error("a row of the table '" + printable(name)
+                                  + "' is invalid");
       auto bad_before = out_.bad_rows.size();
       auto done = check_row(table, x.key, x.value);
       if (done && step.visit && out_.bad_rows.size() == bad_before)
@@ -166,8 +167,8 @@ private:
       return ok();
     row_checksum sum{table, key};
     if (!sum.matches_key(stored))
-      return damaged("a key of the table '" + printable(table.name)
-                     + "' has a wrong checksum");
+      return damaged_file_error("a key of the table '" + printable(table.name)
+                                + "' has a wrong checksum");
     if (!sum.matches_value(stored))
       out_.bad_rows.push_back({table.name, std::string{key}});
     if (out_.bad_rows.size() > max_bad_rows)

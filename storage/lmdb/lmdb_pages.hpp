@@ -54,6 +54,7 @@ struct node {
   bool is_table = false;
 };
 
+/// Reads the 64-bit number at the offset *at*.
 uint64_t number_at(std::string_view bytes, size_t at);
 
 /// Returns the newer meta page of a file that begins with *bytes*, if the two

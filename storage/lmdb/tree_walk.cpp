@@ -13,24 +13,24 @@ page_reader::page_reader(const lmdb_file& file, const lmdb_pages::head& head)
   : file_(&file),
     page_bytes_(head.page_bytes),
     last_page_(head.last_page),
-    is_taken_(file.size / head.page_bytes) {
+    is_page_used_(file.size / head.page_bytes) {
   // nop
 }
 
 result<> page_reader::take(uint64_t number) {
   if (number < lmdb_pages::first_page || number > last_page_)
     return bad_page(number, "does not exist");
-  if (number >= is_taken_.size())
+  if (number >= is_page_used_.size())
     return ok();
-  if (is_taken_[number])
+  if (is_page_used_[number])
     return bad_page(number, "is used twice");
-  is_taken_[number] = true;
+  is_page_used_[number] = true;
   return ok();
 }
 
 result<std::string> page_reader::read(uint64_t number, size_t bytes) const {
-  if (number >= is_taken_.size()
-      || bytes > (is_taken_.size() - number) * page_bytes_)
+  if (number >= is_page_used_.size()
+      || bytes > (is_page_used_.size() - number) * page_bytes_)
     return file_is_damaged(file_->name, "it is shorter than its header says");
   return file_->read(number * page_bytes_, bytes);
 }
@@ -47,7 +47,7 @@ result<std::string> page_reader::read_value(uint64_t number, size_t bytes) {
     return all;
   auto count = lmdb_pages::decode_overflow(all.value(), number);
   if (!count || *count * page_bytes_ < size
-      || *count > is_taken_.size() - number)
+      || *count > is_page_used_.size() - number)
     return bad_page(number, "is invalid");
   for (uint64_t i = 0; i < *count; ++i)
     if (auto taken = take(number + i); !taken)

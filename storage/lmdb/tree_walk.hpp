@@ -45,7 +45,7 @@ private:
 
   uint64_t last_page_;
 
-  std::vector<bool> is_taken_;
+  std::vector<bool> is_page_used_;
 };
 
 /// Visits the rows of a tree in order, and checks its structure.

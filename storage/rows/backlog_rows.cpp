@@ -75,7 +75,7 @@ void enter_backlog(table_view& view, std::string_view key) {
     put_backlog_size(view, trigger, get_backlog_size(view, trigger) + 1);
 }
 
-std::string started_key(int64_t time_ms) {
+std::string key_of_start_time(int64_t time_ms) {
   return to_bytes(static_cast<uint64_t>(std::max<int64_t>(time_ms, 0)));
 }
 
@@ -89,13 +89,13 @@ void change_backlog(table_view& view, const proto::BacklogChange& x,
   if (!view.get(table::backlog, key))
     return;
   if (x.step() == proto::BacklogChange::STARTED)
-    add_entry(view, table::backlog_started, started_key(now_ms) + key);
+    add_entry(view, table::backlog_started, key_of_start_time(now_ms) + key);
   erase_entry(view, table::backlog, key);
   put_backlog_size(view, x.trigger(), get_backlog_size(view, x.trigger()) - 1);
 }
 
 void expire_started(table_view& view, int64_t now_ms, size_t max_events) {
-  auto limit = started_key(now_ms - longest_backup_ms);
+  auto limit = key_of_start_time(now_ms - longest_backup_ms);
   std::vector<std::string> old;
   for_each_row(view, table::backlog_started, {}, [&](auto key, auto) {
     if (key >= limit)

@@ -19,7 +19,7 @@ namespace {
 
 /// Prefixes of the two kinds of keys: by end time, and by task id.
 constexpr char by_end_mark = 'e';
-constexpr char by_id_mark = 'i';
+constexpr char by_id_key_prefix = 'i';
 
 /// Maximum number of tasks that `index_failed` reads. It affects what replicas
 /// store, so it must never change.
@@ -33,7 +33,7 @@ std::string inverted(std::string_view x) {
   return out;
 }
 
-std::string end_key(const submission& x) {
+std::string key_by_end_time(const submission& x) {
   return by_end_mark
          + inverted(to_bytes(static_cast<uint64_t>(x.date_ms))
                     + to_bytes(x.id));
@@ -42,18 +42,18 @@ std::string end_key(const submission& x) {
 } // namespace
 
 void put_failed(table_view& view, const task_id& id, int64_t date_ms) {
-  COPPICE_AUDIT(!view.get(table::failed, by_id_mark + to_bytes(id)));
-  view.put(table::failed, end_key({date_ms, id}), {});
-  view.put(table::failed, by_id_mark + to_bytes(id),
+  COPPICE_AUDIT(!view.get(table::failed, by_id_key_prefix + to_bytes(id)));
+  view.put(table::failed, key_by_end_time({date_ms, id}), {});
+  view.put(table::failed, by_id_key_prefix + to_bytes(id),
            to_bytes(static_cast<uint64_t>(date_ms)));
 }
 
 void erase_failed(table_view& view, const task_id& id) {
-  auto key = by_id_mark + to_bytes(id);
+  auto key = by_id_key_prefix + to_bytes(id);
   auto date = get_number<uint64_t>(view, table::failed, key);
   if (!date)
     return;
-  view.erase(table::failed, end_key({static_cast<int64_t>(*date), id}));
+  view.erase(table::failed, key_by_end_time({static_cast<int64_t>(*date), id}));
   view.erase(table::failed, key);
 }
 
@@ -61,8 +61,8 @@ void for_each_failed(const table_view& view, const submission& after,
                      const std::function<bool(const submission&)>& fun) {
   constexpr auto date_size = sizeof(uint64_t);
   table_cursor cursor{view, table::failed};
-  auto first
-    = after == submission{} ? std::string{by_end_mark} : end_key(after) + '\0';
+  auto first = after == submission{} ? std::string{by_end_mark}
+                                     : key_by_end_time(after) + '\0';
   for (auto row = cursor.seek(first);
        row && row->first.starts_with(by_end_mark); row = cursor.next()) {
     auto key = inverted(row->first.substr(1));

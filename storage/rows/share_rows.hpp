@@ -29,8 +29,10 @@ resources size_of_class(const table_view& view, uint32_t task_class);
 /// @pre *view* is of the cluster group.
 limits_by_product get_product_limits(const table_view& view);
 
+/// Returns the resources that the leased tasks of *product* hold.
 proto::LeasedRow get_leased(const table_view& view, uint32_t product);
 
+/// Updates the resources that each product's leased tasks hold.
 void change_leased(table_view& view, const lease_changes& xs, int64_t state_ms);
 
 /// Fills the empty table `leased` from the leases.

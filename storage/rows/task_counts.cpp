@@ -23,7 +23,7 @@ using namespace row_codec;
 
 namespace {
 
-using ended_hour = proto::CountsReply::Hour;
+using hourly_end_counts = proto::CountsReply::Hour;
 
 constexpr int64_t hour_ms = 3'600'000;
 
@@ -47,10 +47,10 @@ constexpr size_t ended_key_size = 3 * sizeof(uint32_t);
 
 constexpr size_t ended_row_size = 3 * sizeof(uint64_t);
 
-constexpr std::string_view lost_key = "lost";
+constexpr std::string_view lost_time_row_key = "lost";
 
-proto::LostTime get_lost(const table_view& view) {
-  return get_message<proto::LostTime>(view, table::meta, lost_key)
+proto::LostTime get_lost_time_row(const table_view& view) {
+  return get_message<proto::LostTime>(view, table::meta, lost_time_row_key)
     .value_or(proto::LostTime{});
 }
 
@@ -78,7 +78,8 @@ std::string encode_ended(const ended_work& x) {
   return out;
 }
 
-std::string ended_key(uint32_t hour, const ended_works::key_type& name) {
+std::string key_of_ended_counts(uint32_t hour,
+                                const ended_works::key_type& name) {
   return to_bytes(hour) + to_bytes(name.first) + to_bytes(name.second);
 }
 
@@ -118,7 +119,7 @@ void forget_before(table_view& view, uint32_t hour) {
                  [&](uint32_t when, auto& name, const ended_work& x) {
                    if (when >= hour || old.size() == 1'000)
                      return false;
-                   old.push_back(ended_key(when, name));
+                   old.push_back(key_of_ended_counts(when, name));
                    if (keeps_totals)
                      totals[name.first] += x;
                    return true;
@@ -126,10 +127,10 @@ void forget_before(table_view& view, uint32_t hour) {
   for (auto& key : old)
     view.erase(table::ended, key);
   for (auto& [product, x] : totals)
-    add_ended(view, ended_key(totals_hour, {product, 0}), x);
+    add_ended(view, key_of_ended_counts(totals_hour, {product, 0}), x);
 }
 
-void add_hour(ended_hour& to, uint64_t succeeded, uint64_t failed,
+void add_hour(hourly_end_counts& to, uint64_t succeeded, uint64_t failed,
               uint64_t cancelled) {
   to.set_succeeded(to.succeeded() + succeeded);
   to.set_failed(to.failed() + failed);
@@ -261,14 +262,15 @@ ended_work& ended_work::operator+=(const ended_work& x) {
 void count_ended(table_view& view, int64_t date_ms, const ended_works& more) {
   auto hour = hour_of(date_ms);
   for (auto& [name, x] : more)
-    if (add_ended(view, ended_key(hour, name), x) && hour > hours_kept)
+    if (add_ended(view, key_of_ended_counts(hour, name), x)
+        && hour > hours_kept)
       forget_before(view, hour - hours_kept);
 }
 
 void count_lost(table_view& view, std::string_view cause, uint64_t ms) {
-  auto all = get_lost(view);
+  auto all = get_lost_time_row(view);
   add_loss(all, cause, ms);
-  put_message(view, table::meta, lost_key, all);
+  put_message(view, table::meta, lost_time_row_key, all);
 }
 
 proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
@@ -331,7 +333,7 @@ void count_products(const table_view& view, int64_t state_ms,
   set_products(out, std::move(all));
   out.set_has_totals(get_format(view) >= causes_format);
   if (get_format(view) >= resume_format)
-    *out.mutable_lost() = get_lost(view);
+    *out.mutable_lost() = get_lost_time_row(view);
 }
 
 void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
@@ -347,13 +349,13 @@ void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
   to.set_sleeping(to.sleeping() + more.sleeping());
   for (auto& x : more.hours()) {
     auto& hours = *to.mutable_hours();
-    auto i = std::ranges::find(hours, x.at_ms(), &ended_hour::at_ms);
+    auto i = std::ranges::find(hours, x.at_ms(), &hourly_end_counts::at_ms);
     if (i == hours.end())
       *to.add_hours() = x;
     else
       add_hour(*i, x.succeeded(), x.failed(), x.cancelled());
   }
-  std::ranges::sort(*to.mutable_hours(), {}, &ended_hour::at_ms);
+  std::ranges::sort(*to.mutable_hours(), {}, &hourly_end_counts::at_ms);
   for (auto& x : more.items()) {
     auto& items = *to.mutable_items();
     auto i = std::find_if(items.begin(), items.end(), [&](auto& y) {

@@ -18,17 +18,20 @@
 
 namespace coppice {
 
+/// Number of consecutive task ids in one block of the index.
 inline constexpr uint64_t index_block_tasks = 64;
 
 /// A hashed state, owner or name. Hashes can collide, so callers must check the
 /// tasks that they find.
 enum class index_term : uint64_t {};
 
+/// Returns the index term for tasks in state *x*; RUNNING is indexed as LEASED.
 index_term state_term(proto::TaskState x);
 
 /// Ignores the trailing '?' that marks an unauthenticated owner.
 index_term owner_term(std::string_view owner);
 
+/// Returns the index term for tasks with this name.
 index_term name_term(std::string_view name);
 
 /// Returns the first id in the block of *id*.

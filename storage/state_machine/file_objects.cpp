@@ -75,7 +75,7 @@ public:
                   added.error().message);
         break;
       }
-    auto left = room();
+    auto left = current_quota();
     out.set_free_bytes(left.free_bytes());
     if (out.free_bytes() < low_space_bytes) {
       out.set_why_full(left.why_full());
@@ -136,7 +136,7 @@ private:
     return row;
   }
 
-  store_quota room() const {
+  store_quota current_quota() const {
     return {command_, head_.own_bytes(),
             get_file_usage(ctx_.view, command_.uploader().product())};
   }
@@ -147,7 +147,8 @@ private:
     return known && is_chunk_file(*known);
   }
 
-  result<> check_place(const proto::FileObject& x, bool needs_room) const {
+  result<> check_object_and_quota(const proto::FileObject& x,
+                                  bool needs_room) const {
     auto is_chunk = is_object_id(x.id(), object_kind::chunk);
     auto is_outside = x.bucket() != 0 || is_chunk_file(x);
     if (!is_object_id(x.id())
@@ -160,7 +161,7 @@ private:
       return object_is_gone(x.id());
     if (!is_chunk || !needs_room || (x.bucket() != 0 && !command_.has_bucket()))
       return ok();
-    if (auto left = room(); x.size() > left.free_bytes())
+    if (auto left = current_quota(); x.size() > left.free_bytes())
       return error{ec::storage_failure, left.why_full()};
     return ok();
   }
@@ -190,7 +191,7 @@ private:
     }
     if (known && !must_be_replaced(*known))
       return ok();
-    if (auto okay = check_place(x, !is_repair(known)); !okay)
+    if (auto okay = check_object_and_quota(x, !is_repair(known)); !okay)
       return okay;
     if (known)
       count_object(ctx_.view, head_, *known, -1);
@@ -244,7 +245,8 @@ void erase_with_links(table_view& view, const proto::FileObject& x) {
   erase_object(view, x.id());
 }
 
-void add_mark(proto::FilesHead& head, const proto::SweepFilesCommand& x) {
+void add_bucket_mark(proto::FilesHead& head,
+                     const proto::SweepFilesCommand& x) {
   auto& all = *head.mutable_marks();
   auto newer = 0;
   for (auto i = all.size() - 1; i >= 0; --i)
@@ -266,7 +268,7 @@ void apply_sweep_files(context ctx, const proto::SweepFilesCommand& command) {
   head.set_least_ticket_ms(
     std::max(head.least_ticket_ms(), command.least_ticket_ms()));
   if (command.has_mark())
-    add_mark(head, command);
+    add_bucket_mark(head, command);
   if (command.backup())
     head.set_held_ms(ctx.now_ms + std::min(command.grace_ms(), backup_hold_ms));
   if (command.backup() && get_format(ctx.view) >= chunks_format)

@@ -34,7 +34,7 @@ void count_skipped(int64_t due_ms, proto::SkippedFirings& out) {
   out.set_count(out.count() + 1);
 }
 
-void record(context ctx, proto::LastRun x) {
+void update_last_run_row(context ctx, proto::LastRun x) {
   auto is_trigger = !x.trigger().empty();
   auto what = is_trigger ? definition_kind::trigger : definition_kind::flow;
   auto name = is_trigger ? x.trigger() : x.flow();
@@ -80,7 +80,7 @@ void change_last_runs(context ctx, const proto::DefinitionCommand& command) {
     forget_trigger(name);
   }
   for (auto& x : command.last_runs())
-    record(ctx, x);
+    update_last_run_row(ctx, x);
 }
 
 } // namespace coppice::state_machine

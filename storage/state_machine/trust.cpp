@@ -13,7 +13,7 @@ namespace coppice::state_machine {
 
 namespace {
 
-result<> record_use(context ctx, const proto::CredentialRow& x) {
+result<> record_credential_use(context ctx, const proto::CredentialRow& x) {
   if (auto okay = check_identity(x.holder()); !okay)
     return okay;
   auto known = get_credential(ctx.view, x.holder().name());
@@ -22,7 +22,7 @@ result<> record_use(context ctx, const proto::CredentialRow& x) {
   return ok();
 }
 
-void put_next_trust(context ctx, proto::TrustRow x) {
+void put_trust_with_new_version(context ctx, proto::TrustRow x) {
   // Based on the date, so that a restored cluster never repeats a version.
   x.set_version(std::max(x.version() + 1, ctx.date_ms));
   put_trust(ctx.view, x);
@@ -38,7 +38,7 @@ result<> revoke_name(context ctx, const std::string& name) {
   x.set_until_ms(std::max(ctx.date_ms, known.holder().since_ms()));
   auto trust = get_trust(ctx.view);
   add_revocation(trust, x);
-  put_next_trust(ctx, std::move(trust));
+  put_trust_with_new_version(ctx, std::move(trust));
   if (keeps_accounts(ctx))
     for (auto& token : get_tokens(ctx.view))
       if (token.holder() == name)
@@ -58,7 +58,7 @@ result<> put_succession(context ctx, const proto::TrustCommand& x) {
     return error{ec::conflict,
                  "somebody else has just changed the trust; try again"};
   *trust.mutable_succession() = x.succession();
-  put_next_trust(ctx, std::move(trust));
+  put_trust_with_new_version(ctx, std::move(trust));
   return ok();
 }
 
@@ -66,7 +66,7 @@ result<> put_succession(context ctx, const proto::TrustCommand& x) {
 
 void apply_trust(context ctx, const proto::TrustCommand& command,
                  proto::TrustOutcome& outcome) {
-  auto done = command.has_used()         ? record_use(ctx, command.used())
+  auto done = command.has_used() ? record_credential_use(ctx, command.used())
               : command.has_succession() ? put_succession(ctx, command)
                                          : revoke_name(ctx, command.revoke());
   if (!done)
