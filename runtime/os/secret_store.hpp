@@ -75,7 +75,7 @@ private:
   std::filesystem::path given_values_file_;
   std::set<std::string> names_;
   mutable std::mutex mutex_;
-  /// The values in the file *memory_*, the oldest first.
+  /// The values in `given_values_file_`, the oldest first.
   std::vector<std::string> handed_out_;
   std::set<std::string> masked_;
   size_t max_masked_bytes_ = max_task_token_bytes;
