@@ -18,6 +18,7 @@ inline caf::error failed_check(std::string what) {
   return {1, caf::atom("check"), caf::make_message(std::move(what))};
 }
 
+/// Returns whether *x* reports a failed consistency check.
 inline bool is_failed_check(const caf::error& x) {
   return x && x.category() == caf::atom("check");
 }

@@ -33,7 +33,8 @@ bool depends_on_author(const proto::Request& x) {
              && (!x.has_attach() || opens_session(x.attach())));
 }
 
-void refuse_access(const directory_state::reply_handler& f, const error& why) {
+void reply_with_refusal(const directory_state::reply_handler& f,
+                        const error& why) {
   auto reply = refusal(why);
   f(reply);
 }
@@ -53,7 +54,7 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   // The gateway sends anonymous requests for data that all members may see.
   if (x.role() == proto::MEMBER && !caller.is_member() && !x.by().empty()
       && options.is_manager)
-    return refuse_access(
+    return reply_with_refusal(
       f, {ec::forbidden, x.by()
                            + " is not in the list of members; an admin "
                              "must invite them again"});
@@ -75,7 +76,7 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   }
   auto named = admit_member(caller, x);
   if (!named)
-    return refuse_access(f, named.error());
+    return reply_with_refusal(f, named.error());
   const reply_handler censored = [caller, f](proto::Reply& reply) {
     censor_for_member(caller, reply);
     f(reply);
@@ -112,7 +113,7 @@ void directory_state::check_objects(const proto::PersonRow& caller,
         okay = check_service_access(caller, xs.tasks_are, *row);
     });
     if (!okay)
-      return refuse_access(f, okay.error());
+      return reply_with_refusal(f, okay.error());
   }
   if (xs.tasks.empty())
     return check_trees(caller, xs.trees, f, then);
@@ -130,7 +131,7 @@ void directory_state::check_objects(const proto::PersonRow& caller,
                       caller, xs.tasks_are, item.task(),
                       person_named_by(author_for(item.task().owner())));
       if (!okay)
-        return refuse_access(f, okay.error());
+        return reply_with_refusal(f, okay.error());
     }
     check_trees(caller, xs.trees, f, then);
   });

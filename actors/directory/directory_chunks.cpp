@@ -18,6 +18,7 @@ constexpr size_t max_open_chunk_writes = 384;
 /// time in which the DIRECTORY must answer.
 constexpr auto chunks_timeout = std::chrono::seconds{20};
 
+/// Performs the read or write that *x* requests on the local chunk folder.
 result<proto::ChunksReply> use_chunk_folder(chunk_folder& folder,
                                             const proto::ChunksRequest& x) {
   if (!x.has_read())

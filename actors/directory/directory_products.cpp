@@ -19,7 +19,7 @@ namespace coppice {
 
 namespace {
 
-void describe(const proto::ProductRow& row, proto::Product& out) {
+void copy_product_row(const proto::ProductRow& row, proto::Product& out) {
   out.set_name(row.name());
   out.set_number(row.number());
   *out.mutable_shards() = row.shards();
@@ -34,7 +34,7 @@ proto::Reply directory_state::products(const proto::ProductsRequest& x) const {
   auto& out = *reply.mutable_products();
   auto add = [&](const std::optional<proto::ProductRow>& row) {
     if (row)
-      describe(*row, *out.add_products());
+      copy_product_row(*row, *out.add_products());
   };
   auto read = read_cluster([&](const table_view& view) {
     for (auto number : x.numbers())
@@ -70,8 +70,8 @@ void directory_state::bind(const lead_info& to, const proto::BindRequest& x,
     product.set_shard(first_shard(x.product(), known));
   change_cluster(to, std::move(command), f,
                  [](const proto::Outcome& said, proto::Reply& reply) {
-                   describe(said.product().product(),
-                            *reply.mutable_bind()->mutable_product());
+                   copy_product_row(said.product().product(),
+                                    *reply.mutable_bind()->mutable_product());
                    return &said.product().error();
                  });
 }

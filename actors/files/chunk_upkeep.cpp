@@ -15,6 +15,7 @@ namespace coppice {
 struct upkeep_round_done {
   bool has_more = false;
 
+  /// The warning to show for this node; empty if there is none.
   std::string trouble;
 };
 

@@ -58,6 +58,7 @@ struct file_collector_state {
 
   std::string trouble;
 
+  /// Whether the last round ended with a conflict.
   bool has_conflict = false;
 };
 

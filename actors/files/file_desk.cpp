@@ -305,7 +305,7 @@ caf::result<proto::Reply> file_desk_state::relay(relay_work work) {
                                    "with S3, give the workers files.keys");
   if (!line)
     line.emplace(self->system(), front, file_access{{}, options.keys});
-  auto number = ++last_relay;
+  auto number = ++last_relay_number;
   auto run = [number, work = std::move(work), how = line->access(),
               desk = self->address()] {
     send_if_alive(desk, relay_done{number, reply_or_refusal(work(how))});

@@ -121,10 +121,12 @@ struct file_desk_state {
   /// Lets relay threads send requests to the cluster; created on first use.
   std::optional<file_line> line;
 
+  /// The pending replies of running relay threads, by relay number.
   std::map<uint64_t, reply_promise> relays;
 
-  uint64_t last_relay = 0;
+  uint64_t last_relay_number = 0;
 
+  /// Whether the warning about a full file store is being shown.
   bool has_warned = false;
 
   /// Generates upload ids for senders that do not supply one.

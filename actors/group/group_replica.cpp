@@ -26,9 +26,10 @@ constexpr auto reopen_poll_interval = std::chrono::milliseconds{20};
 
 /// Backoff before a replica restarts after a failed consistency check. It
 /// doubles with each failure, and is reset once the replica has run for
-/// `longest_rest`.
-constexpr std::chrono::milliseconds first_rest = std::chrono::seconds{1};
-constexpr std::chrono::milliseconds longest_rest = std::chrono::minutes{1};
+/// `max_restart_delay`.
+constexpr std::chrono::milliseconds first_restart_delay
+  = std::chrono::seconds{1};
+constexpr std::chrono::milliseconds max_restart_delay = std::chrono::minutes{1};
 
 } // namespace
 
@@ -108,9 +109,10 @@ void group_state::replace_replica(const caf::error& why) {
   on_lead({newest.term, 0, false, newest.alone, group});
   ++stops.count;
   stops.why = text_of_check(why);
-  stops.rest = self->clock().now() - stops.started >= longest_rest
-                 ? first_rest
-                 : std::clamp(2 * stops.rest, first_rest, longest_rest);
+  stops.rest
+    = self->clock().now() - stops.started >= max_restart_delay
+        ? first_restart_delay
+        : std::clamp(2 * stops.rest, first_restart_delay, max_restart_delay);
   auto text = "its replica of " + group + " has stopped for "
               + format_duration(stops.rest) + ": " + stops.why;
   log::error("this manager: {}", text);

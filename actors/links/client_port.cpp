@@ -51,7 +51,7 @@ struct client_port_state {
   }
 
   void on_request(uint64_t number, proto::Request& x) {
-    if (open == max_open_client_requests)
+    if (open_requests == max_open_client_requests)
       return answer(number,
                     refusal(ec::overloaded, "too many requests are open"));
     if (client.role() != proto::TOKEN_ROLE_UNKNOWN || x.task_token().empty())
@@ -61,7 +61,7 @@ struct client_port_state {
     if (x.has_sign_in() || x.has_renew())
       return answer(number, refusal(ec::forbidden, "a task cannot sign in"));
     auto token = std::exchange(*x.mutable_task_token(), {});
-    if (token == task_token && self->clock().now() < task_token_ends)
+    if (token == task_token && self->clock().now() < task_token_trusted_until)
       return admit(number, task_owner, x);
     check_task_token(number, std::move(token), std::move(x));
   }
@@ -71,15 +71,15 @@ struct client_port_state {
   void check_task_token(uint64_t number, std::string token, proto::Request x) {
     proto::Request check;
     check.mutable_check_token()->set_token(token);
-    ++open;
+    ++open_requests;
     self->request(contacts.cluster, caf::infinite, std::move(check))
       .then(
         [this, number, token, x](proto::Reply& reply) mutable {
-          --open;
+          --open_requests;
           if (reply.has_error())
             return answer(number, std::move(reply));
           task_token = token;
-          task_token_ends = self->clock().now() + task_token_trust;
+          task_token_trusted_until = self->clock().now() + task_token_trust;
           task_owner.set_kind(proto::Identity::CLIENT);
           task_owner.set_name(reply.check_token().owner());
           task_owner.set_role(reply.check_token().role());
@@ -89,10 +89,11 @@ struct client_port_state {
         [this](const caf::error&) { self->quit(); });
   }
 
+  /// Forwards request *number* if *who* may make it, and refuses it otherwise.
   void admit(uint64_t number, const proto::Identity& who, proto::Request& x) {
     if (auto admitted = admit_request(who, x); !admitted)
       return answer(number, refusal(admitted.error()));
-    ++open;
+    ++open_requests;
     forward(number, x.has_stop() ? contacts.directory : contacts.cluster, x);
   }
 
@@ -108,7 +109,7 @@ struct client_port_state {
         [this, number, again](proto::Reply& reply) mutable {
           if (again && reply.has_error())
             return forward(number, contacts.directory, *again);
-          --open;
+          --open_requests;
           censor_reply(client, reply);
           answer(number, std::move(reply));
         },
@@ -147,11 +148,11 @@ struct client_port_state {
   /// verify it again.
   std::string task_token;
   proto::Identity task_owner;
-  caf::actor_clock::time_point task_token_ends;
+  caf::actor_clock::time_point task_token_trusted_until;
 
   client_port_contacts contacts;
   paced_frames<proto::NodeFrame, proto::ClientFrame> frames{false};
-  size_t open = 0;
+  size_t open_requests = 0;
 };
 
 caf::behavior

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::chrono::seconds join_timeout{5};
 
+/// Connects to *manager*, and redeems *invitation* for a credential.
 result<std::string> request_grant(const host_port& manager,
                                   const proto::Invitation& invitation,
                                   const proto::JoinRequest& request) {

@@ -57,7 +57,7 @@ proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
   log::info("{} invites {}", x.by(), describe(made.value().holder()));
   proto::Reply reply;
   reply.mutable_invite()->set_word(tls::encode_invitation(made.value()));
-  reply.mutable_invite()->set_address(place.address);
+  reply.mutable_invite()->set_address(contacts.address);
   return reply;
 }
 
@@ -65,7 +65,7 @@ result<proto::Invitation>
 trust_keeper_state::invite_fleet(proto::InviteRequest x) {
   auto keys = options.keys->get();
   if (x.managers().empty())
-    x.add_managers(place.address);
+    x.add_managers(contacts.address);
   auto made = tls::invite_fleet(keys->own, x, keys->trust, wall_clock_ms());
   if (!made)
     return made;
@@ -124,7 +124,7 @@ void trust_keeper_state::request_renewal() {
   auto renewal = std::make_shared<tls::renewal>(last, options.hosts);
   proto::Request request;
   *request.mutable_renew() = renewal->request();
-  self->request(place.cluster, trust_answer_timeout, std::move(request))
+  self->request(contacts.cluster, trust_answer_timeout, std::move(request))
     .then(
       [this, renewal, last](const proto::Reply& x) {
         is_renewing = false;
@@ -159,7 +159,7 @@ void trust_keeper_state::check_in() {
     if (reply.check_in().has_trust())
       on_trust(reply.check_in().trust());
   };
-  self->request(place.cluster, trust_answer_timeout, std::move(request))
+  self->request(contacts.cluster, trust_answer_timeout, std::move(request))
     .then(done, [done](const caf::error&) { done({}); });
 }
 
@@ -176,7 +176,7 @@ trust_keeper(observed_pointer<trust_keeper_actor, trust_keeper_state> self,
   return {
     [self](const proto::Request& x) { return self->state.on_request(x); },
     [self](trust_keeper_contacts& x) {
-      self->state.place = std::move(x);
+      self->state.contacts = std::move(x);
       self->state.on_tick();
     },
     [self](const client_seen& x) {

@@ -55,6 +55,8 @@ tls::invitation_book invitations_of(const tls::keyring& keys);
 /// Renews the credential of a manager if that is due.
 result<> renew_manager_credential(const trust_keeper_options& x);
 
+/// State of the actor that renews the node's credential and applies
+/// revocations.
 struct trust_keeper_state {
   explicit trust_keeper_state(trust_keeper_actor::pointer selfptr)
     : self(selfptr) {}
@@ -65,6 +67,7 @@ struct trust_keeper_state {
 
   void on_tick();
 
+  /// Applies the cluster's latest revocations and CA rotation.
   void on_trust(const proto::TrustRow& x);
 
   /// Renews the credential if that is due, and performs the next step of a CA
@@ -84,13 +87,14 @@ struct trust_keeper_state {
 
   trust_keeper_actor::pointer self;
   trust_keeper_options options;
-  trust_keeper_contacts place;
+  trust_keeper_contacts contacts;
   /// Version of the last `TrustRow` that this node has saved.
   int64_t known = 0;
   /// The cluster's latest CA rotation.
   proto::Succession succession;
   /// Credentials of clients that the cluster has not recorded yet, by name.
   std::map<std::string, proto::CredentialRow> unreported;
+  /// Whether a report of this node's credential to the cluster is in flight.
   bool is_checking_in = false;
   bool is_renewing = false;
 };

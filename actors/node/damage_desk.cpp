@@ -17,20 +17,20 @@ damage_desk::damage_desk(std::filesystem::path dir,
                          manager_chunks_ptr chunks)
   : dir_(std::move(dir)),
     disk_(std::move(disk)),
-    checks_(std::move(checks)),
+    scrubber_(std::move(checks)),
     troubles_(std::move(troubles)),
     chunks_(std::move(chunks)) {
   // nop
 }
 
 bool damage_desk::has_news() const {
-  return checks_->checked() != checked_ || disk_->damage() != damage_;
+  return scrubber_->checked() != checked_ || disk_->damage() != damage_;
 }
 
 void damage_desk::fill(proto::VitalsRequest& out, disk_watch::time_point now) {
   // Read `checked` first: a check that ends between the two reads may have
   // found damage.
-  checked_ = checks_->checked();
+  checked_ = scrubber_->checked();
   damage_ = disk_->damage();
   node_ = out.node();
   out.set_checked(checked_);
@@ -47,7 +47,7 @@ void damage_desk::fill(proto::VitalsRequest& out, disk_watch::time_point now) {
 void damage_desk::take(const proto::VitalsReply& x, uint64_t regeneration) {
   if (x.has_permit())
     permit_ = regeneration;
-  checks_->check_all(damage_.empty() ? x.check() : 0);
+  scrubber_->check_all(damage_.empty() ? x.check() : 0);
   troubles_->set_of("permit",
                     x.no_permit().empty()
                       ? ""

@@ -46,7 +46,7 @@ private:
 
   std::shared_ptr<const disk_watch> disk_;
 
-  std::shared_ptr<scrubber> checks_;
+  std::shared_ptr<scrubber> scrubber_;
 
   std::shared_ptr<node_troubles> troubles_;
 
@@ -61,6 +61,7 @@ private:
 
   std::string damage_;
 
+  /// The value of `scrubber::checked` in the last report.
   uint64_t checked_ = 0;
 };
 

@@ -103,7 +103,7 @@ public:
         return code;
     auto port = port_.listen(directory_);
     if (!port)
-      return cannot_listen(port.error());
+      return report_listen_failure(port.error());
     host_port listening{config_.node.listen.host, port.value()};
     start_link();
     auto card = card_of(config_, listening, start_.security);
@@ -115,7 +115,7 @@ public:
     start_services();
     auto cluster = caf::actor_cast<api_actor>(cluster_);
     if (auto serves = port_.serve({cluster, card.address()}); !serves)
-      return cannot_listen(serves.error());
+      return report_listen_failure(serves.error());
     if (auto code = start_parts())
       return code;
     if (config_.node.roles.worker) {
@@ -131,17 +131,17 @@ public:
   }
 
   void stop() override {
-    commands_.successor->has_begun = failure_ == node_exit::regenerate;
+    commands_.successor->has_begun = exit_code_ == node_exit::regenerate;
     tree_.close();
     // Stop the worker first: its commands need as much time as possible for
     // their checkpoints.
-    if (worker_ && failure_ != node_exit::regenerate)
+    if (worker_ && exit_code_ != node_exit::regenerate)
       self_->send_exit(worker_, caf::exit_reason::user_shutdown);
     if (host_)
       self_->send(host_, node_stops{});
     // First the parts that take client requests, then those that serve them.
     for (; !parts_.empty(); parts_.pop_back())
-      parts_.back()->stop(failure_ == node_exit::regenerate);
+      parts_.back()->stop(exit_code_ == node_exit::regenerate);
     tree_.stop({"trigger_host"});
     // Stop the node's own worker early too, so that the tasks of both workers
     // have the same time to end.
@@ -154,14 +154,14 @@ public:
   }
 
   int failure() const override {
-    return failure_;
+    return exit_code_;
   }
 
 private:
   /// Ends the process, which the keeper starts again.
   void give_up() {
     commands_.successor->has_begun = true;
-    failure_ = node_exit::gave_up;
+    exit_code_ = node_exit::gave_up;
     ::kill(::getpid(), SIGTERM);
   }
 
@@ -220,7 +220,7 @@ private:
     self_->send(directory_, peers_);
   }
 
-  int cannot_listen(const error& why) const {
+  int report_listen_failure(const error& why) const {
     log::error("{}: cannot listen on {}: {}", config_.where("node.listen"),
                to_string(config_.node.listen), why.message);
     return node_exit::usage;
@@ -362,7 +362,7 @@ private:
       return;
 
     auto options = service_options_of(config_, start_.incarnation);
-    options.is_registered = registration();
+    options.is_registered = make_registration_check();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.services = services_;
     options.classes = std::move(code_.services);
@@ -379,6 +379,7 @@ private:
     tree_.hang("service_host", host_);
   }
 
+  /// Starts the pluggable parts of the node. Returns an exit code if one fails.
   std::optional<int> start_parts() {
     node_surroundings here{sys_,
                            [this](auto& name, auto& x) { tree_.hang(name, x); },
@@ -403,7 +404,7 @@ private:
     options.kinds = kinds("");
     equip(options, false);
     options.finder = finder_;
-    options.is_registered = registration();
+    options.is_registered = make_registration_check();
     worker_ = sys_.spawn(worker_node, std::move(options));
     tree_.hang("worker", worker_, true);
   }
@@ -429,7 +430,7 @@ private:
   void start_triggers() {
     trigger_host_options options;
     options.node = config_.node.id;
-    options.is_registered = registration();
+    options.is_registered = make_registration_check();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     auto labels = executor_options_of(config_, start_.incarnation).labels;
     options.board
@@ -466,7 +467,7 @@ private:
   void start_agent() {
     regeneration_agent_options options;
     options.start = {config_.node.id, start_.incarnation};
-    options.is_registered = registration();
+    options.is_registered = make_registration_check();
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.manager = manager_;
     options.disk = disk_;
@@ -489,7 +490,7 @@ private:
       if (auto check = part->slow_requests())
         options.has_slow_requests = std::move(check);
     options.restart = [this] {
-      failure_ = node_exit::regenerate;
+      exit_code_ = node_exit::regenerate;
       ::kill(::getpid(), SIGTERM);
     };
     agent_ = sys_.spawn(regeneration_agent, std::move(options));
@@ -512,7 +513,7 @@ private:
     return start_.security.commands;
   }
 
-  registration_check registration() const {
+  registration_check make_registration_check() const {
     return [this] { return is_registered_.load(); };
   }
 
@@ -528,7 +529,7 @@ private:
   /// Access to the file store. Tasks and services share its cache.
   file_access files_ = file_access_of(config_);
   std::shared_ptr<environment_shelf> environments_ = environments_of(config_);
-  std::atomic<int> failure_ = 0;
+  std::atomic<int> exit_code_ = 0;
   /// The cluster has accepted this start of the node.
   std::atomic<bool> is_registered_ = false;
   std::atomic<bool> own_cluster_failed_ = false;

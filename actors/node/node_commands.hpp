@@ -79,6 +79,7 @@ public:
   /// Service instances of earlier incarnations, until SERVICE_HOST adopts them.
   std::vector<kept_instance> instances;
 
+  /// What is known about the node process that will replace this one.
   std::shared_ptr<handover> successor = std::make_shared<handover>();
 
 private:

@@ -61,7 +61,7 @@ result<uint16_t> node_port::listen(const directory_impl& published) {
                      sys_.message_types(published), host, port);
     if (!number)
       return error{ec::system_failure, sys_.render(number.error())};
-    return number_ = *number;
+    return port_number_ = *number;
   }
   auto fd = caf::io::network::new_tcp_acceptor_impl(port, host.c_str(), true);
   if (!fd)
@@ -76,7 +76,7 @@ result<uint16_t> node_port::listen(const directory_impl& published) {
       return local.error();
     options_.local.push_back(std::move(local.value()));
   }
-  return number_ = *number;
+  return port_number_ = *number;
 }
 
 result<> node_port::serve(const trust_keeper_contacts& place) {
@@ -85,7 +85,7 @@ result<> node_port::serve(const trust_keeper_contacts& place) {
   caf::anon_send(keeper_, place);
   options_.keys = keys_;
   options_.on_node = [this](tls::link x) {
-    net::adopt(sys_, std::move(x), number_,
+    net::adopt(sys_, std::move(x), port_number_,
                caf::actor_cast<caf::strong_actor_ptr>(directory_),
                sys_.message_types(directory_));
   };
@@ -143,7 +143,7 @@ std::string node_port::address_for_commands() const {
     return tls::socket_of_node(config_.data.dir);
   auto& managers = config_.worker.managers;
   return to_string(managers.empty()
-                     ? host_port{config_.node.listen.host, number_}
+                     ? host_port{config_.node.listen.host, port_number_}
                      : managers.front());
 }
 

@@ -61,7 +61,7 @@ private:
   std::function<void()> stop_;
   trust_keeper_actor keeper_;
   directory_impl directory_;
-  uint16_t number_ = 0;
+  uint16_t port_number_ = 0;
   tls::lobby_options options_;
   std::unique_ptr<tls::lobby> lobby_;
 };

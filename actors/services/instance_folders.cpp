@@ -25,13 +25,13 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto fetched_mark = "fetched";
+constexpr auto fetched_marker_file = "fetched";
 /// Name of the file that contains the path of the instance's environment.
 constexpr auto environment_mark = "environment";
 
-constexpr auto restored_mark = "restored";
+constexpr auto restored_marker_file = "restored";
 
-fs::path own_folder_of(const fs::path& homes, const instance_key& x) {
+fs::path run_folder_of(const fs::path& homes, const instance_key& x) {
   return homes / (x.who.service + '.' + std::to_string(x.epoch) + ".run");
 }
 
@@ -83,7 +83,7 @@ instance_folders::instance_folders(const fs::path& homes,
                                    const command_rights& rights)
   : key_(key),
     data_(homes / (key.who.service + data_suffix(rights))),
-    own_(own_folder_of(homes, key)),
+    run_folder_(run_folder_of(homes, key)),
     user_(rights.user) {
   // nop
 }
@@ -97,7 +97,8 @@ result<> instance_folders::create() const {
             && ::chown(dir.c_str(), user_->ids.uid(), user_->ids.gid()) != 0))
       return file_refusal(dir, "cannot be given to the service", errno);
   }
-  for (auto& way : {own_, own_.parent_path(), own_.parent_path().parent_path()})
+  for (auto& way : {run_folder_, run_folder_.parent_path(),
+                    run_folder_.parent_path().parent_path()})
     if (user_ && ::chmod(way.c_str(), 0711) != 0)
       return file_refusal(way, "cannot be opened to worker.user", errno);
   return ok();
@@ -105,29 +106,29 @@ result<> instance_folders::create() const {
 
 result<> instance_folders::fetch(const file_access& how,
                                  const proto::ServiceSpec& spec) const {
-  attempt_context at{{}, own_, inputs(), {}};
+  attempt_context at{{}, run_folder_, inputs(), {}};
   if (user_)
     at.owner = {user_->ids.uid(), user_->ids.gid()};
   auto task = task_options_of(spec);
   auto done = fetch_inputs(how, at, task);
-  return done ? write_small_file(own_ / fetched_mark, "") : done;
+  return done ? write_small_file(run_folder_ / fetched_marker_file, "") : done;
 }
 
 result<> instance_folders::prepare(preparation x,
                                    const file_access& how) const {
-  x.order.user = own_;
+  x.order.user = run_folder_;
   x.order.attempt = key_.epoch;
   x.settle = std::bind_front(pin_digest, std::cref(how), key_);
   auto folder = x.run(how);
-  return folder
-           ? write_small_file(own_ / environment_mark, folder.value().native())
-           : folder.error();
+  return folder ? write_small_file(run_folder_ / environment_mark,
+                                   folder.value().native())
+                : folder.error();
 }
 
 result<> instance_folders::enter(const proto::ServiceSpec& spec,
                                  bool has_amd_gpus,
                                  proto::StartCommand& x) const {
-  auto folder = read_file(own_ / environment_mark);
+  auto folder = read_file(run_folder_ / environment_mark);
   if (!folder)
     return folder.error();
   if (spec.runs_in().has_setup()) {
@@ -138,11 +139,11 @@ result<> instance_folders::enter(const proto::ServiceSpec& spec,
     x.set_working_folder(inputs());
   return enter_image(
     folder.value(),
-    {own_, {data_}, gpu_flag_for(spec.resources(), has_amd_gpus)}, x);
+    {run_folder_, {data_}, gpu_flag_for(spec.resources(), has_amd_gpus)}, x);
 }
 
 std::string instance_folders::find_modified_input() const {
-  auto fetched = last_change_of(own_ / fetched_mark);
+  auto fetched = last_change_of(run_folder_ / fetched_marker_file);
   std::error_code err;
   for (fs::recursive_directory_iterator i{inputs(), err}, end; !err && i != end;
        i.increment(err))
@@ -157,17 +158,17 @@ void instance_folders::set_restored(bool x) const {
   // If the marker cannot be written, an adopted process gets its last saved
   // state again, as after a crash.
   if (x)
-    std::ignore = write_small_file(own_ / restored_mark, "");
+    std::ignore = write_small_file(run_folder_ / restored_marker_file, "");
   else
-    ::unlink((own_ / restored_mark).c_str());
+    ::unlink((run_folder_ / restored_marker_file).c_str());
 }
 
 bool instance_folders::is_restored() const {
-  return ::access((own_ / restored_mark).c_str(), F_OK) == 0;
+  return ::access((run_folder_ / restored_marker_file).c_str(), F_OK) == 0;
 }
 
 void instance_folders::remove() const {
-  remove_in_background(own_);
+  remove_in_background(run_folder_);
 }
 
 void remove_instance_folders(const fs::path& homes,
@@ -177,7 +178,7 @@ void remove_instance_folders(const fs::path& homes,
        i.increment(err))
     if (i->path().extension() == ".run"
         && std::ranges::none_of(running, [&](auto& x) {
-             return own_folder_of(homes, x) == i->path();
+             return run_folder_of(homes, x) == i->path();
            }))
       remove_in_background(i->path());
 }

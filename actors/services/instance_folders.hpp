@@ -53,18 +53,19 @@ public:
     return data_;
   }
 
+  /// Returns the folder that holds the input files of the instance.
   std::filesystem::path inputs() const {
-    return own_ / "work";
+    return run_folder_ / "work";
   }
 
   std::filesystem::path health_log() const {
-    return own_ / "health.log";
+    return run_folder_ / "health.log";
   }
 
 private:
   instance_key key_;
   std::filesystem::path data_;
-  std::filesystem::path own_;
+  std::filesystem::path run_folder_;
   std::optional<system_user> user_;
 };
 

@@ -21,7 +21,7 @@ namespace coppice {
 
 namespace {
 
-std::string with_port(std::string text, uint16_t port) {
+std::string substitute_port(std::string text, uint16_t port) {
   for (auto i = text.find(port_word); i != std::string::npos;
        i = text.find(port_word, i))
     text.replace(i, port_word.size(), std::to_string(port));
@@ -49,13 +49,13 @@ start_command_of(const instance_start& x,
                  uint16_t port) {
   proto::StartCommand out;
   for (auto& word : words)
-    out.add_argv(with_port(word, port));
+    out.add_argv(substitute_port(word, port));
   add_resources(x.spec.resources(), out);
   // A protobuf map has no order; this one is always the same.
   std::map<std::string, std::string> environment(x.spec.environment().begin(),
                                                  x.spec.environment().end());
   for (auto& [key, value] : environment)
-    add_variable(out, key, with_port(value, port));
+    add_variable(out, key, substitute_port(value, port));
   if (port != 0)
     add_variable(out, "PORT", std::to_string(port));
   add_variable(out, "COPPICE_SERVICE", x.spec.name());

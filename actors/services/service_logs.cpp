@@ -27,7 +27,7 @@ namespace {
 /// A log file that is larger than this is rotated when the instance starts.
 constexpr uintmax_t rotation_bytes = uintmax_t{16} << 20;
 
-constexpr int rotated_files = 2;
+constexpr int max_rotated_files = 2;
 
 /// Maximum amount of output in one answer.
 constexpr uint64_t log_answer_bytes = uint64_t{192} << 10;
@@ -39,7 +39,7 @@ constexpr uint64_t tail_search_bytes = uint64_t{64} << 20;
 /// failure.
 constexpr uint64_t failure_output_bytes = 300;
 
-std::filesystem::path rotated(std::filesystem::path file, int age) {
+std::filesystem::path rotated_path(std::filesystem::path file, int age) {
   return age == 0 ? file : file += '.' + std::to_string(age);
 }
 
@@ -101,9 +101,9 @@ result<std::vector<open_log>> open_logs(const std::filesystem::path& file,
   uint64_t lines = x.tail();
   // Open the newest file first: then a concurrent rotation shows a file twice,
   // instead of hiding it.
-  for (auto age = 0; age <= rotated_files; ++age) {
+  for (auto age = 0; age <= max_rotated_files; ++age) {
     open_log log;
-    if (!log.open(rotated(file, age))) {
+    if (!log.open(rotated_path(file, age))) {
       if (errno == ENOENT)
         continue;
       return error{ec::system_failure,
@@ -158,8 +158,9 @@ result<uint64_t> prepare_service_log(const std::filesystem::path& file) {
     return uint64_t{size};
   // Missing files are ignored. If the rename fails otherwise, the file keeps
   // growing.
-  for (auto age = rotated_files; age > 0; --age)
-    std::filesystem::rename(rotated(file, age - 1), rotated(file, age), code);
+  for (auto age = max_rotated_files; age > 0; --age)
+    std::filesystem::rename(rotated_path(file, age - 1),
+                            rotated_path(file, age), code);
   return uint64_t{code ? size : 0};
 }
 

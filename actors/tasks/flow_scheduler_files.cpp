@@ -18,11 +18,11 @@ namespace coppice {
 
 namespace {
 
-constexpr size_t max_gathering = 4;
+constexpr size_t max_parallel_gathers = 4;
 
 constexpr auto gather_warning_interval = std::chrono::minutes{1};
 
-inputs_gathered gather_for(const file_access& how, job_turn x) {
+inputs_gathered gather_job_inputs(const file_access& how, job_turn x) {
   proto::TaskSpec spec;
   spec.ParseFromString(x.spec);
   auto done = gather_inputs(how, spec);
@@ -43,7 +43,7 @@ bool has_other_files(const table_view& view, const job_turn& x) {
 } // namespace
 
 void flow_scheduler_state::gather() {
-  while (gathering < max_gathering && !ungathered.empty()) {
+  while (gathering < max_parallel_gathers && !ungathered.empty()) {
     if (!line)
       line.emplace(self->system(), front, file_access{});
     auto turn = std::move(ungathered.front());
@@ -51,7 +51,7 @@ void flow_scheduler_state::gather() {
     turn.awaits_outputs = false;
     ++gathering;
     auto run = [turn, how = line->access(), to = self->address()] {
-      send_if_alive(to, gather_for(how, turn));
+      send_if_alive(to, gather_job_inputs(how, turn));
     };
     if (!run_in_own_thread(run))
       self->send(self, inputs_gathered{turn, no_thread_for_files()});

@@ -15,7 +15,7 @@ namespace coppice {
 
 namespace {
 
-constexpr auto demand_interval = std::chrono::milliseconds{250};
+constexpr auto demand_update_interval = std::chrono::milliseconds{250};
 
 bool has_competing_shards(const std::optional<cluster_facts>& x) {
   return x && x->shards > 1 && x->format >= sharing_format;
@@ -71,7 +71,7 @@ void job_scheduler_state::keep_ticking() {
                   || !preemptible.classes.empty() || is_settling();
   if (((competes && queue.has_waiting()) || has_demanded)
       && !std::exchange(tick_scheduled, true))
-    self->delayed_send(self, demand_interval, atom::tick::value);
+    self->delayed_send(self, demand_update_interval, atom::tick::value);
 }
 
 void job_scheduler_state::read_queue(

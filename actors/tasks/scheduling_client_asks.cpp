@@ -60,7 +60,7 @@ read_lease(const table_view& view, const attempt_key& key, spec_reader& specs) {
   return x;
 }
 
-proto::Reply no_leases() {
+proto::Reply empty_lease_reply() {
   proto::Reply x;
   x.mutable_lease_tasks();
   return x;
@@ -104,7 +104,7 @@ void scheduling_client_state::lease_tasks(const proto::LeaseTasksRequest& x,
     return repeat(*keys, promise);
   if (is_recall(x)) {
     stop_waiting(x.request_id());
-    return deliver(promise, no_leases());
+    return deliver(promise, empty_lease_reply());
   }
   for (auto& [number, other] : asks)
     if (!x.request_id().empty() && other.request_id == x.request_id())
@@ -118,14 +118,14 @@ void scheduling_client_state::lease_tasks(const proto::LeaseTasksRequest& x,
   if (wait < lease_commit_timeout && has_to_wait(x))
     wait = lease_commit_timeout;
   if (wait.count() == 0)
-    return deliver(promise, no_leases());
+    return deliver(promise, empty_lease_reply());
   take_kinds(x);
   auto number = ++last_ask;
   auto& own = asks[number];
   own.request_id = x.request_id();
   own.limit = lease_limit(x);
   own.promises.push_back(promise);
-  own.reply = no_leases();
+  own.reply = empty_lease_reply();
   self->delayed_send(self, wait, lease_wait_over{number});
   if (state == phase::idle)
     connect();
@@ -145,7 +145,7 @@ void scheduling_client_state::stop_waiting(const std::string& request) {
 void scheduling_client_state::repeat(const std::vector<attempt_key>& keys,
                                      reply_promise promise) {
   ask again;
-  again.reply = no_leases();
+  again.reply = empty_lease_reply();
   for (auto& key : keys) {
     book.heard(key, self->clock().now());
     if (!add_lease(again, key))

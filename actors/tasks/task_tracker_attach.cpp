@@ -77,6 +77,7 @@ locate_command(const tables& from, const std::string& name, uint32_t attempt) {
   return found ? std::move(found.value()) : found.error();
 }
 
+/// Returns a filter that turns the reply of an older *node* into a refusal.
 auto refuse_older_node(const std::string& node) {
   return [node](proto::Reply x) {
     return x.has_log() ? refusal(

@@ -22,6 +22,7 @@ namespace {
 
 constexpr size_t max_waiting_changes = 1'000;
 
+/// How often a change is planned while its plan keeps turning out to be stale.
 constexpr int max_stale_plans = 10;
 
 } // namespace

@@ -38,6 +38,7 @@ std::string host_name() {
   return buffer;
 }
 
+/// Builds the message with which the worker registers.
 proto::Hello hello_of(const executor_options& x) {
   proto::Hello out;
   out.set_node(x.node);
@@ -56,6 +57,7 @@ proto::Hello hello_of(const executor_options& x) {
   return out;
 }
 
+/// Builds the template of the worker's requests for tasks.
 proto::Pull pull_of(const executor_options& x) {
   proto::Pull out;
   out.set_node(x.node);

@@ -18,7 +18,7 @@ namespace coppice {
 
 namespace {
 
-constexpr auto record_entry = ".coppice-record";
+constexpr auto record_file_name = ".coppice-record";
 
 constexpr size_t max_record_bytes = size_t{200} << 10;
 
@@ -35,18 +35,18 @@ const std::string& own_boot_id() {
 void write_record(const std::filesystem::path& folder, proto::FolderRecord x) {
   x.set_boot_id(own_boot_id());
   if (x.work_id() != 0
-      && !write_small_file(folder / record_entry, x.SerializeAsString()))
+      && !write_small_file(folder / record_file_name, x.SerializeAsString()))
     remove_record(folder);
 }
 
 void remove_record(const std::filesystem::path& folder) {
-  ::unlink((folder / record_entry).c_str());
+  ::unlink((folder / record_file_name).c_str());
 }
 
 std::optional<proto::FolderRecord>
 read_record(const std::filesystem::path& folder) {
   auto bytes
-    = read_small_file(folder / record_entry, max_record_bytes, ::geteuid());
+    = read_small_file(folder / record_file_name, max_record_bytes, ::geteuid());
   proto::FolderRecord out;
   if (!bytes || !out.ParseFromString(bytes.value())
       || !is_intact(out, own_boot_id()))

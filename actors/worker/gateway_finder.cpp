@@ -20,7 +20,7 @@ namespace {
 
 constexpr size_t max_gateway_urls = 3;
 
-constexpr auto authorities_interval = std::chrono::seconds{10};
+constexpr auto ca_file_refresh_interval = std::chrono::seconds{10};
 
 bool is_loopback_url(const std::string& x) {
   return x.find("//127.") != x.npos || x.find("//[::1]") != x.npos
@@ -65,7 +65,7 @@ gateway_finder_actor::behavior_type gateway_finder(
   return {
     [self](const node_news& x) { self->state.on_nodes(x); },
     [self](caf::tick_atom) {
-      self->delayed_send(self, authorities_interval, caf::tick_atom::value);
+      self->delayed_send(self, ca_file_refresh_interval, caf::tick_atom::value);
       self->state.write_authorities();
     },
   };

@@ -24,6 +24,7 @@ namespace coppice {
 
 namespace {
 
+/// Makes *to* a relative symlink to the folder *from*, which is next to it.
 result<> link_sibling(const fs::path& from, const fs::path& to) {
   if (auto made = make_folders(to.parent_path()); !made)
     return made;
@@ -32,8 +33,9 @@ result<> link_sibling(const fs::path& from, const fs::path& to) {
   return ok();
 }
 
-std::shared_future<void> begin_killing(const fs::path& attempts,
-                                       const std::set<std::string>& names) {
+std::shared_future<void>
+start_killing_strays(const fs::path& attempts,
+                     const std::set<std::string>& names) {
   auto done = std::make_shared<std::promise<void>>();
   std::shared_future<void> out = done->get_future();
   auto kill = [=] {
@@ -107,7 +109,7 @@ retire_attempt_folders(const attempt_paths& paths,
                 err.message());
   }
   return ended.empty() ? std::shared_future<void>{}
-                       : begin_killing(attempts, ended);
+                       : start_killing_strays(attempts, ended);
 }
 
 reusable_folders find_reusable_folders(const attempt_paths& paths) {

@@ -27,7 +27,7 @@ namespace fs = std::filesystem;
 
 namespace {
 
-constexpr auto succeeded_entry = ".coppice-succeeded";
+constexpr auto success_marker_file = ".coppice-succeeded";
 
 } // namespace
 
@@ -55,12 +55,12 @@ void mark_as_succeeded(const fs::path& folder) {
   std::error_code ignored;
   fs::remove(folder / unstored_entry, ignored);
   // If the marker cannot be written, the folder is only kept for longer.
-  std::ignore = write_small_file(folder / succeeded_entry, "");
+  std::ignore = write_small_file(folder / success_marker_file, "");
 }
 
-kept_folders::kept_folders(fs::path shelf) : shelf_(std::move(shelf)) {
+kept_folders::kept_folders(fs::path shelf) : root_(std::move(shelf)) {
   std::error_code err;
-  for (fs::directory_iterator i{shelf_, err}, end; !err && i != end;
+  for (fs::directory_iterator i{root_, err}, end; !err && i != end;
        i.increment(err))
     if (auto key = parse_folder_name(i->path().filename()))
       enter(*key);
@@ -77,7 +77,7 @@ void kept_folders::prune(const folder_bounds& bounds) {
   if (all_.empty())
     return;
   std::error_code err;
-  auto disk = fs::space(shelf_, err);
+  auto disk = fs::space(root_, err);
   auto find_excess = [&] {
     std::vector<kept_folder> xs;
     for (auto& [key, x] : all_)
@@ -107,7 +107,7 @@ void kept_folders::enter(const attempt_key& key) {
     auto name = path.filename().string();
     out.bytes += static_cast<uint64_t>(info.st_blocks) * 512;
     out.has_outputs |= depth == 0 && name == unstored_entry;
-    out.has_succeeded |= depth == 0 && name == succeeded_entry;
+    out.has_succeeded |= depth == 0 && name == success_marker_file;
     has_work |= !S_ISDIR(info.st_mode)
                 && (depth > 0
                     || (!is_internal_entry(name) && name != checkpoint_entry));

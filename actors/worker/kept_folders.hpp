@@ -42,7 +42,7 @@ public:
   void prune(const folder_bounds& bounds);
 
   std::filesystem::path path_of(const attempt_key& key) const {
-    return shelf_ / attempt_folder_name(key);
+    return root_ / attempt_folder_name(key);
   }
 
 private:
@@ -50,7 +50,7 @@ private:
   /// files there.
   void enter(const attempt_key& key);
 
-  std::filesystem::path shelf_;
+  std::filesystem::path root_;
 
   std::map<attempt_key, kept_folder> all_;
 };

@@ -18,9 +18,9 @@ namespace {
 
 constexpr std::chrono::seconds output_report_interval{1};
 
-/// The report interval after `slow_report_threshold` consecutive reports.
+/// The report interval after `reports_before_slowdown` consecutive reports.
 constexpr std::chrono::seconds slow_output_report_interval{5};
-constexpr uint32_t slow_report_threshold = 60;
+constexpr uint32_t reports_before_slowdown = 60;
 
 uint64_t size_of_output(const std::filesystem::path& file) {
   struct stat info {};
@@ -31,15 +31,16 @@ uint64_t size_of_output(const std::filesystem::path& file) {
 } // namespace
 
 std::optional<proto::OutputEnd> output_watch::news(time_point now) {
-  if (now < due_)
+  if (now < next_check_at_)
     return std::nullopt;
   if (size_of_output(file_) == size_) {
     streak_ = 0;
     return std::nullopt;
   }
-  due_ = now
-         + (++streak_ < slow_report_threshold ? output_report_interval
-                                              : slow_output_report_interval);
+  next_check_at_
+    = now
+      + (++streak_ < reports_before_slowdown ? output_report_interval
+                                             : slow_output_report_interval);
   auto out = read();
   size_ = out.size();
   return out;

@@ -40,7 +40,7 @@ private:
   uint64_t size_ = 0;
   /// Number of consecutive checks that found new output.
   uint32_t streak_ = 0;
-  time_point due_{};
+  time_point next_check_at_{};
 };
 
 } // namespace coppice

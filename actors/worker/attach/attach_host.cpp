@@ -19,7 +19,7 @@ namespace coppice {
 
 namespace {
 
-constexpr auto session_tick = std::chrono::milliseconds{500};
+constexpr auto session_tick_interval = std::chrono::milliseconds{500};
 
 constexpr ptrdiff_t max_open_sessions = 64;
 
@@ -29,9 +29,11 @@ constexpr uint64_t side_grace_ms = 1'000;
 /// The exit status if a command cannot be started, as in shells.
 constexpr int side_not_started = 127;
 
-constexpr auto no_thread = "the node has reached its limit of processes";
+constexpr auto no_thread_message
+  = "the node has reached its limit of processes";
 
-signal_command signal_for(uint64_t launch_id, int number, bool to_all) {
+signal_command make_signal_command(uint64_t launch_id, int number,
+                                   bool to_all) {
   signal_command out;
   out.signal.set_id(launch_id);
   out.signal.set_signal(number);
@@ -111,7 +113,7 @@ void attach_host_state::on_launch_event(const proto::LaunchEvent& event) {
     return;
   auto& x = found->second;
   if (event.has_started())
-    return on_side_started(x, event.started());
+    return on_side_command_started(x, event.started());
   x.commands->with([&](auto& all) {
     std::erase_if(all, [&](auto& y) { return y.second == x.side; });
   });
@@ -136,7 +138,7 @@ void attach_host_state::on_target_ended(uint64_t launch_id) {
     x.frames->send(notice_frame(x.instance ? "the instance has ended"
                                            : "the attempt has ended"));
     if (x.side != 0) {
-      stop_side(x);
+      stop_side_command(x);
     } else if (x.is_for_port) {
       x.frames->send(exit_frame(0));
       x.frames->close();
@@ -147,7 +149,7 @@ void attach_host_state::on_target_ended(uint64_t launch_id) {
 void attach_host_state::on_tick() {
   is_ticking = !sessions.empty();
   if (is_ticking)
-    self->delayed_send(self, session_tick, caf::tick_atom::value);
+    self->delayed_send(self, session_tick_interval, caf::tick_atom::value);
   auto now = self->clock().now();
   for (auto i = sessions.begin(); i != sessions.end();) {
     auto& x = i->second;
@@ -194,7 +196,7 @@ result<> attach_host_state::open(session_request& x) {
     return launched;
   sessions.emplace(what.session(), std::move(out));
   if (!std::exchange(is_ticking, true))
-    self->delayed_send(self, session_tick, caf::tick_atom::value);
+    self->delayed_send(self, session_tick_interval, caf::tick_atom::value);
   return ok();
 }
 
@@ -206,8 +208,8 @@ result<> attach_host_state::launch(session_request& x, attach_session& out) {
     auto number = parse_signal(order.name());
     if (!number)
       return number.error();
-    self->send(options.launcher,
-               signal_for(out.target, number.value(), order.to_group()));
+    self->send(options.launcher, make_signal_command(out.target, number.value(),
+                                                     order.to_group()));
     out.frames->close();
     return ok();
   }
@@ -218,8 +220,9 @@ result<> attach_host_state::launch(session_request& x, attach_session& out) {
           serve_port(*frames, port,
                      [&] { return commands->with(std::identity{}); });
         };
-    return run_in_own_thread(serve) ? result<>{ok()}
-                                    : error{ec::system_failure, no_thread};
+    return run_in_own_thread(serve)
+             ? result<>{ok()}
+             : error{ec::system_failure, no_thread_message};
   }
   auto streams = open_side_streams(x.what.exec());
   if (!streams)
@@ -234,20 +237,20 @@ result<> attach_host_state::launch(session_request& x, attach_session& out) {
   return ok();
 }
 
-void attach_host_state::on_side_started(attach_session& x,
-                                        const proto::CommandStarted& how) {
+void attach_host_state::on_side_command_started(
+  attach_session& x, const proto::CommandStarted& how) {
   x.commands->with([&](auto& all) { all[how.pid()] = how.id(); });
   auto streams = std::make_shared<side_streams>(std::move(*x.streams));
   auto serve
     = [frames = x.frames, streams, launcher = options.launcher, id = how.id()] {
         serve_command(*frames, std::move(*streams), [&] {
-          caf::anon_send(launcher, signal_for(id, SIGINT, true));
+          caf::anon_send(launcher, make_signal_command(id, SIGINT, true));
         });
       };
   if (run_in_own_thread(serve))
     return x.streams.reset();
-  x.frames->send(notice_frame(no_thread));
-  stop_side(x);
+  x.frames->send(notice_frame(no_thread_message));
+  stop_side_command(x);
 }
 
 void attach_host_state::answer_reader(attach_session& x) {
@@ -255,7 +258,7 @@ void attach_host_state::answer_reader(attach_session& x) {
     reader->deliver(session_reply(x, true));
 }
 
-void attach_host_state::stop_side(const attach_session& x) {
+void attach_host_state::stop_side_command(const attach_session& x) {
   stop_command order;
   order.stop.set_id(x.side);
   order.stop.set_grace_ms(side_grace_ms);
@@ -265,7 +268,7 @@ void attach_host_state::stop_side(const attach_session& x) {
 
 void attach_host_state::close(attach_session& x) {
   if (x.side != 0)
-    stop_side(x);
+    stop_side_command(x);
   x.frames->close();
   answer_reader(x);
 }

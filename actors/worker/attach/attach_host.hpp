@@ -57,6 +57,7 @@ struct attach_host_options {
   std::shared_ptr<local_services> services;
 };
 
+/// A client's session with a running command, such as one of `coppice exec`.
 struct attach_session {
   /// Launch id of the command that the session is attached to; 0 once that has
   /// ended.
@@ -82,6 +83,7 @@ struct attach_session {
 
   /// The client's long poll for frames, and its deadline.
   std::optional<caf::typed_response_promise<proto::Reply>> reader{};
+  /// When `reader` is answered even if there are no frames.
   caf::actor_clock::time_point answer_at{};
 
   /// When the client last sent a request.
@@ -118,11 +120,13 @@ struct attach_host_state {
 
   result<> launch(session_request& x, attach_session& out);
 
-  void on_side_started(attach_session& x, const proto::CommandStarted& how);
+  void on_side_command_started(attach_session& x,
+                               const proto::CommandStarted& how);
 
+  /// Replies to the client's pending long poll, if there is one.
   void answer_reader(attach_session& x);
 
-  void stop_side(const attach_session& x);
+  void stop_side_command(const attach_session& x);
 
   /// Stops a session's side command and closes its streams. The session stays
   /// in `sessions`, so that a repeated opening request has no effect.

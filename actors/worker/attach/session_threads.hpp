@@ -30,6 +30,7 @@ struct side_streams {
   proto::CommandStreams paths;
 };
 
+/// Opens a pseudo-terminal if *x* has a window size, and pipes otherwise.
 result<side_streams> open_side_streams(const proto::ExecOrder& x);
 
 /// Copies data between a command and its client until *frames* is closed. An

@@ -31,6 +31,7 @@ struct own_libraries {
   std::set<fs::path> folders;
 };
 
+/// Finds the dynamic loader and the library folders of the running program.
 own_libraries find_own_libraries() {
   own_libraries out;
   ::dl_iterate_phdr(
@@ -61,8 +62,8 @@ struct apptainer_arguments {
                                  "--no-mount", "tmp,cwd"};
 };
 
-void add_own_program(const container_view& view, apptainer_arguments& line,
-                     proto::StartCommand& x) {
+void mount_coppice_binary(const container_view& view, apptainer_arguments& line,
+                          proto::StartCommand& x) {
   static const auto libraries = find_own_libraries();
   if (view.reporter.empty())
     return;
@@ -171,7 +172,7 @@ result<> enter_image(const fs::path& image, const container_view& view,
     line.bind(y, y);
   for (auto& y : readonly)
     line.bind(y, y, ",ro");
-  add_own_program(view, line, x);
+  mount_coppice_binary(view, line, x);
   std::string home = "/home/coppice";
   for (auto& y : *x.mutable_environment())
     if (y.name() != "HOME")

@@ -35,6 +35,7 @@ struct container_view {
 result<> enter_image(const std::filesystem::path& image,
                      const container_view& view, proto::StartCommand& x);
 
+/// Returns the Apptainer flag that exposes GPUs; empty if *x* needs none.
 inline std::string gpu_flag_for(const proto::TaskResources& x, bool is_amd) {
   return x.gpus() == 0 ? "" : is_amd ? "--rocm" : "--nv";
 }

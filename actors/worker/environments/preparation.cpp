@@ -78,13 +78,13 @@ struct image_source {
 class environment_maker {
 public:
   environment_maker(preparation& x, const file_access& how)
-    : x_(x),
+    : preparation_(x),
       how_(how) {}
 
   result<> read_sources() {
-    if (!x_.what.image().empty())
+    if (!preparation_.what.image().empty())
       return resolve_image_digest();
-    for (auto* input : files_of(x_.what)) {
+    for (auto* input : files_of(preparation_.what)) {
       auto some = cached_manifest(how_, input->tree());
       if (!some)
         return some.error();
@@ -105,15 +105,17 @@ public:
   /// are left out, because they differ in each checkout.
   std::string hash() const {
     sha256 sum;
-    sum.update((is_public() ? "" : x_.owner) + '\0'
-               + (x_.rights.user ? x_.rights.user->name : "") + '\0'
-               + x_.what.digest() + '\0' + main_file_ + '\0');
+    sum.update(
+      (is_public() ? "" : preparation_.owner) + '\0'
+      + (preparation_.rights.user ? preparation_.rights.user->name : "") + '\0'
+      + preparation_.what.digest() + '\0' + main_file_ + '\0');
     // Add the uid, because a member's name may equal that of another user's
     // Unix account.
-    if (x_.rights.is_apart)
-      sum.update(std::to_string(x_.rights.user->ids.uid()) + '\0');
-    if (x_.what.has_setup())
-      for (auto& name : std::set(x_.secrets.begin(), x_.secrets.end()))
+    if (preparation_.rights.is_apart)
+      sum.update(std::to_string(preparation_.rights.user->ids.uid()) + '\0');
+    if (preparation_.what.has_setup())
+      for (auto& name :
+           std::set(preparation_.secrets.begin(), preparation_.secrets.end()))
         sum.update(name + '\0');
     for (auto file : files_) {
       file.clear_written_ns();
@@ -124,9 +126,10 @@ public:
   }
 
   result<> build(const std::filesystem::path& dir) {
-    how_.on_stage(x_.what.has_setup() ? "building its environment"
-                                      : "fetching its image");
-    auto recipe = x_.what.image().empty() ? place_sources(dir) : prepare_pull();
+    how_.on_stage(preparation_.what.has_setup() ? "building its environment"
+                                                : "fetching its image");
+    auto recipe
+      = preparation_.what.image().empty() ? place_sources(dir) : prepare_pull();
     if (!recipe)
       return recipe.error();
     auto done = chown_build_folders(dir, recipe.value());
@@ -138,25 +141,30 @@ public:
   }
 
 private:
+  /// Returns whether all owners can share the environment: it has no setup
+  /// files and no registry login.
   bool is_public() const {
-    return !x_.what.has_setup() && x_.what.login().empty();
+    return !preparation_.what.has_setup() && preparation_.what.login().empty();
   }
 
   result<> run_recipe(const std::filesystem::path& dir,
                       const build_recipe& recipe) const {
     auto command = build_command(recipe, dir);
-    command.set_log_file(x_.log_file);
+    command.set_log_file(preparation_.log_file);
     if (auto okay = add_secrets(command); !okay)
       return okay;
-    auto begin = output_watch{x_.log_file, x_.rights.secrets}.read().size();
-    auto end = x_.runner(std::move(command), how_.is_cancelled);
+    auto begin
+      = output_watch{preparation_.log_file, preparation_.rights.secrets}
+          .read()
+          .size();
+    auto end = preparation_.runner(std::move(command), how_.is_cancelled);
     if (!end)
       return end.error();
     if (!end.value().has_signal() && end.value().code() == 0)
       return ok();
     auto why = describe_failure(end.value(), begin);
     if (auto from = source();
-        !x_.what.image().empty() && from
+        !preparation_.what.image().empty() && from
         && is_pull_interrupted(from.value().name, from.value().login,
                                why.message))
       why.code = ec::unreachable;
@@ -167,11 +175,13 @@ private:
                         const build_recipe& recipe) const {
     proto::EnvironmentRecord record;
     auto& info = *record.mutable_info();
-    info.set_source(x_.what.image().empty() ? files_of(x_.what)[0]->path()
-                                            : x_.what.image());
-    info.set_digest(x_.what.digest());
-    info.set_owner(is_public() ? "" : x_.owner);
-    info.set_user(x_.rights.user ? x_.rights.user->name : "");
+    info.set_source(preparation_.what.image().empty()
+                      ? files_of(preparation_.what)[0]->path()
+                      : preparation_.what.image());
+    info.set_digest(preparation_.what.digest());
+    info.set_owner(is_public() ? "" : preparation_.owner);
+    info.set_user(preparation_.rights.user ? preparation_.rights.user->name
+                                           : "");
     info.set_built_ms(wall_clock_ms());
     if (std::error_code ignored; exists(dir / "build/before", ignored)) {
       // The user who ran the build wrote these files, and may have replaced
@@ -197,10 +207,10 @@ private:
   }
 
   result<std::string> login() const {
-    auto& name = x_.what.login();
+    auto& name = preparation_.what.login();
     if (name.empty())
       return name;
-    auto text = x_.rights.secret(name);
+    auto text = preparation_.rights.secret(name);
     if (text && text.value().find(':') == std::string::npos)
       return error{ec::invalid_argument,
                    "the secret " + name + " must have USER:PASSWORD"};
@@ -208,12 +218,12 @@ private:
   }
 
   result<image_source> source() const {
-    auto name = parse_image_name(x_.what.image());
+    auto name = parse_image_name(preparation_.what.image());
     auto secret = name ? login() : name.error();
     if (!secret)
       return secret.error();
-    if (!x_.what.digest().empty())
-      name.value().version = x_.what.digest();
+    if (!preparation_.what.digest().empty())
+      name.value().version = preparation_.what.digest();
     return image_source{name.value(), secret.value()};
   }
 
@@ -230,25 +240,27 @@ private:
     auto from = source();
     auto okay = from ? check_before_pull(from.value().name, from.value().login)
                      : from.error();
-    return okay ? recipe_for(x_.what, "", "") : okay.error();
+    return okay ? recipe_for(preparation_.what, "", "") : okay.error();
   }
 
   result<> resolve_image_digest() {
-    auto& image = x_.what.image();
+    auto& image = preparation_.what.image();
     if (auto at = image.find('@'); at != image.npos)
-      x_.what.set_digest(image.substr(at + 1));
-    auto digest = x_.what.digest().empty() ? x_.settle("") : x_.what.digest();
+      preparation_.what.set_digest(image.substr(at + 1));
+    auto digest = preparation_.what.digest().empty()
+                    ? preparation_.settle("")
+                    : preparation_.what.digest();
     if (digest && digest.value().empty())
       if (digest = query_registry_digest(); digest)
-        digest = x_.settle(digest.value());
+        digest = preparation_.settle(digest.value());
     if (!digest)
       return digest.error();
-    x_.what.set_digest(digest.value());
+    preparation_.what.set_digest(digest.value());
     return ok();
   }
 
   std::optional<file_owner> owner() const {
-    auto& user = x_.rights.user;
+    auto& user = preparation_.rights.user;
     return user ? std::optional<file_owner>{{user->ids.uid(), user->ids.gid()}}
                 : std::nullopt;
   }
@@ -261,7 +273,7 @@ private:
     ::chmod((dir / "build").c_str(), 0700);
     auto done = to ? place_files(how_, files_, to.value()) : to.error();
     auto bytes = !done ? done.error()
-                 : x_.what.has_setup()
+                 : preparation_.what.has_setup()
                    ? read_file(dir / "build/files" / main_file_)
                    : std::string{};
     if (!bytes)
@@ -269,13 +281,14 @@ private:
     auto text = with_line_feeds(decode_lines(bytes.value()));
     if (text != bytes.value())
       done = put_build_file(to.value(), main_file_, text);
-    if (done && tool_for(x_.what) == "uv")
-      done = check_project(dir / "build/files", text);
-    return done ? recipe_for(x_.what, main_file_, text) : done.error();
+    if (done && tool_for(preparation_.what) == "uv")
+      done = check_pyproject_file(dir / "build/files", text);
+    return done ? recipe_for(preparation_.what, main_file_, text)
+                : done.error();
   }
 
-  result<> check_project(const std::filesystem::path& folder,
-                         const std::string& lock) const {
+  result<> check_pyproject_file(const std::filesystem::path& folder,
+                                const std::string& lock) const {
     auto path
       = std::filesystem::path{main_file_}.replace_filename("pyproject.toml");
     auto* entry = find_entry(files_, path.string());
@@ -317,15 +330,17 @@ private:
       add_variable(to, "APPTAINER_DOCKER_PASSWORD",
                    secret.value().substr(colon + 1));
     }
-    return add_rights(x_.rights,
-                      x_.what.has_setup() ? x_.secrets : secret_list{}, to);
+    return add_rights(
+      preparation_.rights,
+      preparation_.what.has_setup() ? preparation_.secrets : secret_list{}, to);
   }
 
   /// @param begin The size of the log before the build.
   error describe_failure(const proto::CommandExited& end,
                          uint64_t begin) const {
     constexpr size_t max_output_bytes = 500;
-    auto log = output_watch{x_.log_file, x_.rights.secrets}.read();
+    auto log
+      = output_watch{preparation_.log_file, preparation_.rights.secrets}.read();
     auto words = log.data();
     words.erase(0, words.size()
                      - std::min<uint64_t>(words.size(), log.size() - begin));
@@ -339,7 +354,7 @@ private:
               + (words.empty() ? "" : ": ") + to_valid_utf8(words)};
   }
 
-  preparation& x_;
+  preparation& preparation_;
   const file_access& how_;
   manifest files_;
   std::string main_file_;

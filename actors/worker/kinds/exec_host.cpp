@@ -112,7 +112,7 @@ void exec_host_state::on_start(start_exec& what) {
     x.oom_kills = x.start.note->oom_kills();
     if (auto& exec = x.start.spec->exec(); resumes(exec))
       x.resume = std::make_shared<resume_files>(
-        place_of(x), exec.files(), x.steps.record().initial_digest());
+        context_of(x), exec.files(), x.steps.record().initial_digest());
     self->send(options.launcher,
                adopt_command{id, caf::actor_cast<launch_observer>(self)});
   });

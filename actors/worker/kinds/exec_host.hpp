@@ -401,7 +401,7 @@ struct exec_host_state {
   /// Returns the handle with which a thread accesses the file store.
   file_access access_for(cancel_flag cancel, bool may_batch = false);
 
-  attempt_context place_of(const exec_attempt& x) const;
+  attempt_context context_of(const exec_attempt& x) const;
 
   /// Sets or clears the warning about the transfers of *x* in `coppice status`.
   void update_transfer_warning(const exec_attempt& x);
@@ -417,6 +417,7 @@ struct exec_host_state {
   /// Returns the work of the job `copy_running` or `copy_stopped`.
   transfer_work copy_work(const exec_attempt& x, command_job job);
 
+  /// Pauses or resumes the command, so that its files can be copied.
   void on_hold(exec_attempt& x, bool is_held);
 
   // -- parts of the handlers --------------------------------------------------
@@ -436,10 +437,12 @@ struct exec_host_state {
   /// Tries to write in `suspect_folder`, which it clears on success.
   result<> probe_disk();
 
+  /// Handles the launcher's report that the command has started.
   void started(exec_attempt& x, const proto::CommandStarted& how);
 
   void apply_command_update(exec_attempt& x, proto::CommandNews& news);
 
+  /// Handles the launcher's report that the command has exited.
   void exited(exec_attempt& x, const proto::CommandExited& how);
 
   /// Makes sure that `on_tick` is called no later than *at*.

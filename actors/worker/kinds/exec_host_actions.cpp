@@ -177,7 +177,7 @@ void exec_host_state::read_checkpoint(exec_attempt& x) {
                       : x.start.spec->exec().files().outputs();
   auto read
     = [id = x.start.launch_id, files = std::exchange(x.named, {}),
-       at = place_of(x),
+       at = context_of(x),
        patterns = std::vector<std::string>{unwritten.begin(), unwritten.end()},
        now_ms = step.wall_ms, host = caf::actor_cast<exec_host_actor>(self)] {
         checkpoint_read out{id, read_checkpoint_files(files)};

@@ -108,8 +108,8 @@ store_outputs_with_marker(const file_access& how, const attempt_context& at,
   return done;
 }
 
-proto::FinishCommand::Item end_without_inputs(const error& why,
-                                              bool is_of_files) {
+proto::FinishCommand::Item outcome_of_failed_setup(const error& why,
+                                                   bool is_of_files) {
   auto text = (is_of_files ? "cannot fetch its files: " : "") + why.message;
   if (may_pass(why))
     return refused_by_node(text);
@@ -250,7 +250,7 @@ void exec_host_state::begin_transfer(exec_attempt& x,
   auto may_batch = x.start.spec->exec().files().inputs().empty();
   auto how = access_for(x.cancel, may_batch);
   how.uploader.set_product(std::string{effective_product(*x.start.spec)});
-  auto run = [=, host = self->address(), at = place_of(x),
+  auto run = [=, host = self->address(), at = context_of(x),
               work = work_of(x, what.job)] {
     run_transfer(host, id, retries, how, at, work);
   };
@@ -264,7 +264,7 @@ file_access exec_host_state::access_for(cancel_flag cancel, bool may_batch) {
   return line->access(std::move(cancel), may_batch);
 }
 
-attempt_context exec_host_state::place_of(const exec_attempt& x) const {
+attempt_context exec_host_state::context_of(const exec_attempt& x) const {
   attempt_context out{
     x.start.key, x.start.folder,    working_folder_of(x.start),
     {},          x.process.at_ms(), options.room};
@@ -334,7 +334,8 @@ void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
 void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
   if (done.failure)
     return x.steps.on_not_started(
-      step, end_without_inputs(*done.failure, !done.is_environment_failure));
+      step,
+      outcome_of_failed_setup(*done.failure, !done.is_environment_failure));
   x.start.spec = std::move(done.placed.spec);
   x.start.environment = std::move(done.environment);
   if (done.placed.origin.lacks_checkpoint)

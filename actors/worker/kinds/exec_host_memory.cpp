@@ -18,15 +18,16 @@ namespace coppice {
 
 namespace {
 
-uint64_t ram_of(const exec_attempt& x) {
+uint64_t requested_ram_of(const exec_attempt& x) {
   return x.start.spec->exec().resources().ram_bytes();
 }
 
 } // namespace
 
 bool exec_host_state::needs_frequent_measuring(const exec_attempt& x) {
-  return ram_of(x) > 0
-         && (x.process.guard() == proto::NOTES || x.used_bytes > ram_of(x) / 2);
+  return requested_ram_of(x) > 0
+         && (x.process.guard() == proto::NOTES
+             || x.used_bytes > requested_ram_of(x) / 2);
 }
 
 void exec_host_state::measure() {
@@ -54,7 +55,7 @@ void exec_host_state::on_memory_read(const memory_read& read) {
       continue;
     *options.used_bytes += bytes - std::exchange(x->used_bytes, bytes);
     if (auto evidence
-        = x->leak.measured(bytes, ram_of(*x), self->clock().now()))
+        = x->leak.measured(bytes, requested_ram_of(*x), self->clock().now()))
       say(*x, run_near_memory_limit{std::move(*evidence)});
     if (bytes <= x->process.peak_bytes())
       continue;

@@ -79,7 +79,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::poll_files&) {
   auto id = x.start.launch_id;
   if (!x.poll)
     x.poll = std::make_shared<restart_poll>(
-      place_of(x), x.start.spec->exec().files(), x.process.pid());
+      context_of(x), x.start.spec->exec().files(), x.process.pid());
   auto run = [id, host = self->address(), poll = x.poll] {
     send_if_alive(host, files_polled{id, poll->find_busy()});
   };

@@ -51,6 +51,8 @@ run_start complete_start(run_start x, const proto::ExecPayload& of_leader) {
   return x;
 }
 
+/// Refuses *token* unless it is the task token of *x*, and *x* is still
+/// running.
 proto::Reply confirm_token(const exec_attempt* x, const std::string& token) {
   if (!x || !x->rights || x->steps.has_end() || !is_same_hash(x->token, token))
     return refusal(ec::forbidden, "the attempt of this token has ended");
@@ -59,9 +61,9 @@ proto::Reply confirm_token(const exec_attempt* x, const std::string& token) {
   return out;
 }
 
-result<session_target> target_for(const exec_attempt& x,
-                                  const proto::LogRequest& request,
-                                  const command_settings& settings) {
+result<session_target> session_target_for(const exec_attempt& x,
+                                          const proto::LogRequest& request,
+                                          const command_settings& settings) {
   session_target out{x.start.launch_id, x.process.pid()};
   if (!x.process.can_attach())
     return error{ec::conflict,
@@ -105,7 +107,7 @@ caf::result<proto::Reply> exec_host_state::on_inspect(inspect_command& x) {
     *out.mutable_series() = found->usage.series();
     return out;
   }
-  auto target = target_for(*found, request, options.commands);
+  auto target = session_target_for(*found, request, options.commands);
   if (!target)
     return refusal(target.error());
   found->has_sessions = true;
