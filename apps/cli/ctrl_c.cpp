@@ -30,9 +30,9 @@ void note_ctrl_c(int) {
 deferred_ctrl_c::deferred_ctrl_c(const char* notice) {
   has_ctrl_c = false;
   ctrl_c_notice = notice;
-  sigaction(SIGINT, nullptr, &before_);
+  sigaction(SIGINT, nullptr, &previous_action_);
   // Shells start background commands with SIGINT ignored; keep it ignored.
-  if (before_.sa_handler == SIG_IGN)
+  if (previous_action_.sa_handler == SIG_IGN)
     return;
   struct sigaction once {};
   once.sa_handler = note_ctrl_c;
@@ -41,7 +41,7 @@ deferred_ctrl_c::deferred_ctrl_c(const char* notice) {
 }
 
 deferred_ctrl_c::~deferred_ctrl_c() {
-  sigaction(SIGINT, &before_, nullptr);
+  sigaction(SIGINT, &previous_action_, nullptr);
   if (has_ctrl_c)
     std::raise(SIGINT);
 }

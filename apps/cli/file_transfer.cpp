@@ -44,14 +44,14 @@ send_pipelined(client& cluster, request_window& window,
 file_transfer::file_transfer(context& ctx, std::string what,
                              std::string_view product)
   : ctx_(ctx),
-    what_(std::move(what)),
+    label_(std::move(what)),
     show_at_(std::chrono::steady_clock::now() + std::chrono::seconds{1}) {
   access_.ask = [this, window = request_window{}](auto xs) mutable {
     return send_pipelined(ctx_.cluster(), window, std::move(xs),
                           is_unanswered_);
   };
   access_.uploader.set_product(std::string{product});
-  access_.on_progress = std::bind_front(&file_transfer::show, this);
+  access_.on_progress = std::bind_front(&file_transfer::show_progress, this);
 }
 
 file_transfer::~file_transfer() {
@@ -68,14 +68,14 @@ exit_code file_transfer::fail(const error& why) {
            : exit_code::refused;
 }
 
-void file_transfer::show(uint64_t done, uint64_t all) {
+void file_transfer::show_progress(uint64_t done, uint64_t all) {
   auto now = std::chrono::steady_clock::now();
   auto progress = meter_.advance(done, all, now);
-  if (what_.empty() || now < show_at_)
+  if (label_.empty() || now < show_at_)
     return;
   auto screen = ctx_.err_screen();
   show_at_ = now + std::chrono::milliseconds{screen.is_terminal ? 200 : 5'000};
-  auto line = printable(what_) + ": " + progress;
+  auto line = printable(label_) + ": " + progress;
   clear_line();
   has_open_line_ = screen.is_terminal;
   ctx_.err << (has_open_line_ ? clip(line, screen.columns - 1) : line + '\n')

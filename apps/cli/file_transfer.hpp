@@ -36,13 +36,13 @@ public:
   exit_code fail(const error& why);
 
 private:
-  void show(uint64_t done, uint64_t all);
+  void show_progress(uint64_t done, uint64_t all);
 
   void clear_line();
 
   context& ctx_;
 
-  std::string what_;
+  std::string label_;
 
   file_access access_;
 

@@ -51,7 +51,7 @@ const ignore_rules& ignore_files::rules_in(const file_source& folder) {
   std::error_code ignored;
   if (!exists(symlink_status(file, ignored)))
     return i->second;
-  has_found_ = true;
+  has_found_file_ = true;
   auto read
     = is_regular_file(file, ignored)
         ? read_ignore_file(file, i->second)

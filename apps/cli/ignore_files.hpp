@@ -32,7 +32,7 @@ public:
 
   /// Returns whether an ignore file was found, even an empty one.
   bool has_found() const {
-    return has_found_;
+    return has_found_file_;
   }
 
   /// Returns the first error from reading an ignore file, if any.
@@ -47,7 +47,8 @@ private:
   std::filesystem::path base_;
   std::vector<const ignore_rules*> others_;
   std::map<std::string, ignore_rules> by_folder_;
-  bool has_found_ = false;
+  bool has_found_file_ = false;
+  /// The first error in reading an ignore file, if any.
   result<> okay_ = ok();
 };
 

@@ -141,8 +141,8 @@ exit_code resolve_start(context& ctx, std::string& path, task_use use) {
   return exit_code::refused;
 }
 
-action with_ids(std::vector<std::string> paths, task_action f, task_use use,
-                bool stale) {
+action with_resolved_ids(std::vector<std::string> paths, task_action f,
+                         task_use use, bool stale) {
   return [paths = std::move(paths), f = std::move(f), use,
           stale](context& ctx) {
     auto from_ids = paths;
@@ -195,15 +195,18 @@ exit_code resolve_task_name(context& ctx, std::string& path) {
 }
 
 action with_tasks_to_change(std::vector<std::string> paths, task_action f) {
-  return with_ids(std::move(paths), std::move(f), task_use::changes, false);
+  return with_resolved_ids(std::move(paths), std::move(f), task_use::changes,
+                           false);
 }
 
 action with_running_task(std::string path, task_action f) {
-  return with_ids({std::move(path)}, std::move(f), task_use::attaches, false);
+  return with_resolved_ids({std::move(path)}, std::move(f), task_use::attaches,
+                           false);
 }
 
 action with_tasks(std::vector<std::string> paths, task_action f, bool stale) {
-  return with_ids(std::move(paths), std::move(f), task_use::reads, stale);
+  return with_resolved_ids(std::move(paths), std::move(f), task_use::reads,
+                           stale);
 }
 
 } // namespace coppice

@@ -44,7 +44,7 @@ error error_for_input(const proto::ExecPayload& exec, const proto::FileInput& x,
   return {why.code, key + " " + quote(x.path()) + ": " + why.message};
 }
 
-void warn_of_growth(context& ctx, const std::vector<scanned_file>& xs) {
+void warn_of_grown_files(context& ctx, const std::vector<scanned_file>& xs) {
   for (auto& x : xs)
     if (struct stat file_info{}; x.entry.kind() == proto::FileEntry::FILE
                                  && ::stat(x.from.c_str(), &file_info) == 0
@@ -123,7 +123,7 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
       auto stored = store_input(transfer.access(), known.files);
       if (!stored)
         return transfer.fail(error_for_input(x.exec(), y, stored.error()));
-      warn_of_growth(ctx, known.files);
+      warn_of_grown_files(ctx, known.files);
       known = {{}, stored.value().tree.id()};
     }
     y.set_tree(known.tree);

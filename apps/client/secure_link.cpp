@@ -26,7 +26,7 @@ secure_link::secure_link(tls::link line, std::string address)
 secure_link::~secure_link() {
   {
     std::lock_guard guard{mutex_};
-    is_over_ = true;
+    is_closed_ = true;
   }
   ::eventfd_write(wake_.get(), 1);
   thread_.join();
@@ -36,12 +36,13 @@ void secure_link::send(const link_sending_ptr& x) {
   proto::ClientFrame frame;
   *frame.mutable_request() = *x->request;
   std::lock_guard guard{mutex_};
-  frame.set_number(++last_number_);
-  if (auto queued = is_over_ ? result<>{lost()}
-                             : frames_.send(std::move(frame), net::link_time());
+  frame.set_number(++last_request_number_);
+  if (auto queued = is_closed_
+                      ? result<>{lost()}
+                      : frames_.send(std::move(frame), net::link_time());
       !queued)
     return x->answer.set_value(queued.error());
-  open_.emplace(last_number_, x);
+  open_.emplace(last_request_number_, x);
   ::eventfd_write(wake_.get(), 1);
 }
 
@@ -58,7 +59,7 @@ void secure_link::run() {
       ::eventfd_read(wake_.get(), &ignored);
   }
   std::lock_guard guard{mutex_};
-  is_over_ = true;
+  is_closed_ = true;
   for (auto& [number, x] : std::exchange(open_, {}))
     x->answer.set_value(lost());
 }
@@ -66,7 +67,7 @@ void secure_link::run() {
 bool secure_link::write() {
   for (size_t n = 0;; written_ += std::exchange(n, 0)) {
     std::unique_lock guard{mutex_};
-    if (is_over_)
+    if (is_closed_)
       return false;
     if (written_ == output_.size()) {
       output_ = std::exchange(frames_.output, {});

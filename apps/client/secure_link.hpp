@@ -59,8 +59,8 @@ private:
     line_.io.is_secure()};
   /// Requests that await a reply, by frame number.
   std::map<uint64_t, link_sending_ptr> open_;
-  uint64_t last_number_ = 0;
-  bool is_over_ = false;
+  uint64_t last_request_number_ = 0;
+  bool is_closed_ = false;
 
   std::thread thread_;
 };

@@ -43,14 +43,16 @@ keeper_launcher::keeper_launcher(pid_t pid, unique_fd line, waiter wait,
   : wait_(std::move(wait)),
     timeouts_(timeouts),
     pid_(line ? pid : -1),
-    line_(std::move(line)),
-    keeps_(line_ && send_keeper_opcode(line_.get(), keeper_opcode::renew)) {
+    control_socket_(std::move(line)),
+    keeps_(control_socket_
+           && send_keeper_opcode(control_socket_.get(), keeper_opcode::renew)) {
   // nop
 }
 
 result<> keeper_launcher::serve(int socket, int lock) {
   if (std::exchange(keeps_, false)) {
-    if (send_keeper_opcode(line_.get(), keeper_opcode::next_node, socket))
+    if (send_keeper_opcode(control_socket_.get(), keeper_opcode::next_node,
+                           socket))
       return ok();
     auto why = launcher_failure("reach the launcher");
     dismiss();
@@ -59,7 +61,7 @@ result<> keeper_launcher::serve(int socket, int lock) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     return launcher_failure("make a socket pair");
-  line_ = unique_fd{ends[0]};
+  control_socket_ = unique_fd{ends[0]};
   unique_fd other_end{ends[1]};
   auto keeper = getpid();
   pid_ = fork();
@@ -69,7 +71,8 @@ result<> keeper_launcher::serve(int socket, int lock) {
 }
 
 void keeper_launcher::listen() {
-  auto x = line_ ? receive_keeper_opcode(line_.get()) : std::nullopt;
+  auto x = control_socket_ ? receive_keeper_opcode(control_socket_.get())
+                           : std::nullopt;
   if (x && x->word == keeper_opcode::keeps)
     keeps_ = true;
   if (x && x->word == keeper_opcode::closed)
@@ -136,7 +139,7 @@ void keeper_launcher::warn_of_foreign_processes(
 }
 
 void keeper_launcher::dismiss() {
-  line_.reset();
+  control_socket_.reset();
   keeps_ = false;
 }
 

@@ -75,7 +75,7 @@ public:
 
   /// Returns the socket to the launcher; -1 if it is closed.
   int line() const {
-    return line_.get();
+    return control_socket_.get();
   }
 
   /// Returns whether the launcher is keeping commands for the next node
@@ -97,7 +97,8 @@ private:
   waiter wait_;
   cleanup_timeouts timeouts_;
   pid_t pid_ = -1;
-  unique_fd line_;
+  unique_fd control_socket_;
+  /// Whether the launcher is keeping commands for the next node process.
   bool keeps_ = false;
   /// Processes of other users that were already logged, so each is logged once.
   std::vector<pid_t> foreign_;

@@ -70,12 +70,13 @@ bool has_leftovers(command_record& x, std::vector<pid_t>& orphans) {
   return !x.is_group_gone() || !orphans.empty();
 }
 
-void name_leftovers(const std::vector<pid_t>& xs, proto::CommandExited& out) {
+void list_leftover_processes(const std::vector<pid_t>& xs,
+                             proto::CommandExited& out) {
   for (auto pid : xs) {
     if (out.left_behind_size() == max_named_leftovers)
       return;
     out.add_left_behind(std::to_string(pid) + " (" + process_name(pid) + ")");
-    name_leftovers(children_of(pid), out);
+    list_leftover_processes(children_of(pid), out);
   }
 }
 
@@ -108,7 +109,7 @@ void pass_deadlines(command_record& x, const std::vector<pid_t>& orphans,
       || (x.ends_at_ns() > 0 && now.count() >= x.ends_at_ns()))
     x.set_phase(command_record::KILLED);
   if (x.phase() != before && x.has_exited() && x.exited().left_behind().empty())
-    name_leftovers(orphans, *x.mutable_exited());
+    list_leftover_processes(orphans, *x.mutable_exited());
 }
 
 /// @param whom A pid, or a negated process group id, as for `kill`.
@@ -119,7 +120,7 @@ void send_stop_signal(const command_record& x, pid_t whom) {
   kill(whom, SIGCONT);
 }
 
-void terminate_once(command_record& x, pid_t group) {
+void terminate_group_once(command_record& x, pid_t group) {
   if (group <= 0 || std::ranges::count(x.terminated(), group) > 0)
     return;
   x.add_terminated(group);
@@ -133,9 +134,9 @@ void terminate_all(command_record& x, const std::vector<pid_t>& orphans) {
     return x.set_is_main_told(true);
   }
   if (!x.is_group_gone())
-    terminate_once(x, x.pid());
+    terminate_group_once(x, x.pid());
   for (auto pid : orphans)
-    terminate_once(x, getpgid(pid));
+    terminate_group_once(x, getpgid(pid));
 }
 
 /// @returns False if the main process may not be killed.
@@ -148,7 +149,7 @@ bool kill_all(const command_record& x, const std::vector<pid_t>& orphans) {
   return x.has_exited() || kill(x.pid(), SIGKILL) == 0 || errno != EPERM;
 }
 
-launch_time next_check(const command_record& x, launch_time now) {
+launch_time next_check_time(const command_record& x, launch_time now) {
   auto out = x.has_exited() ? now + leftover_interval : launch_time::max();
   if (x.phase() == command_record::KILLED)
     return out;
@@ -236,7 +237,7 @@ launch_time advance_end(launcher_command& command, std::vector<pid_t> orphans,
   if (x.phase() == command_record::TERMINATED && !command.exec_status)
     terminate_all(x, orphans);
   if (x.phase() != command_record::KILLED || kill_all(x, orphans))
-    return next_check(x, now);
+    return next_check_time(x, now);
   // The launcher may not kill the main process, so stop waiting for it.
   record_exit(x, SIGKILL, {}, now);
   return now;

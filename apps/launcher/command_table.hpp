@@ -101,6 +101,7 @@ private:
 
   void close_pipe(unique_fd& pipe);
 
+  /// Reports the start of *x* once the outcome of its `exec` call is known.
   void check_exec(launcher_command& x);
 
   /// Handles the timers of one command, and erases the command if it is

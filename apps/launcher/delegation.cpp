@@ -24,17 +24,17 @@ namespace {
 /// Name of the subgroup that holds keeper, launcher, node and services.
 constexpr auto node_group = "coppice-node";
 
-bool is_marked(const std::filesystem::path& group, const char* attribute) {
+bool is_xattr_set(const std::filesystem::path& group, const char* attribute) {
   char value = 0;
   return getxattr(group.c_str(), attribute, &value, 1) == 1 && value == '1';
 }
 
-bool is_ours(const std::filesystem::path& group) {
+bool is_owned_by_this_user(const std::filesystem::path& group) {
   struct stat file_info {};
   return stat(group.c_str(), &file_info) == 0 && file_info.st_uid == geteuid();
 }
 
-bool lists_memory(const std::filesystem::path& file) {
+bool lists_memory_controller(const std::filesystem::path& file) {
   std::ifstream in{file};
   for (std::string word; in >> word;)
     if (word == "memory")
@@ -53,14 +53,16 @@ std::filesystem::path control_group_of(pid_t pid) {
 }
 
 bool is_delegated(const std::filesystem::path& group) {
-  return is_marked(group, "user.delegate")
-         || is_marked(group, "trusted.delegate")
-         || (geteuid() != 0 && is_ours(group) && !is_ours(group.parent_path()));
+  return is_xattr_set(group, "user.delegate")
+         || is_xattr_set(group, "trusted.delegate")
+         || (geteuid() != 0 && is_owned_by_this_user(group)
+             && !is_owned_by_this_user(group.parent_path()));
 }
 
 result<> claim_control_group() {
   auto group = control_group_of(getpid());
-  if (!is_delegated(group) || !lists_memory(group / "cgroup.controllers"))
+  if (!is_delegated(group)
+      || !lists_memory_controller(group / "cgroup.controllers"))
     return ok();
   auto refusal = [&](const std::string& why) {
     return error{ec::system_failure,

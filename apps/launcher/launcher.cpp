@@ -96,7 +96,7 @@ public:
 
   int run() {
     while (state_ != state::ends)
-      turn();
+      run_one_iteration();
     // No deadline: a keeper kills this process if it takes too long. Without a
     // keeper, it must hold the data folder's lock while a command is alive.
     for (;;) {
@@ -119,7 +119,7 @@ private:
     ends,
   };
 
-  void turn() {
+  void run_one_iteration() {
     if (std::exchange(needs_reaping_, false))
       commands_.reap();
     auto next = commands_.attend();
@@ -217,12 +217,12 @@ private:
     while (read(signals_, &x, sizeof(x)) == sizeof(x)) {
       needs_reaping_ = needs_reaping_ || x.ssi_signo == SIGCHLD;
       if (x.ssi_signo == SIGTERM && !std::exchange(stopping_, true))
-        pass_on_stop();
+        forward_stop_to_keeper();
     }
     return stopping_;
   }
 
-  void pass_on_stop() const {
+  void forward_stop_to_keeper() const {
     // The keeper may have died, and its pid been reused.
     if (inherited_.keeper() != 0 && getppid() == inherited_.keeper())
       kill(inherited_.keeper(), SIGTERM);

@@ -46,10 +46,10 @@ proto::LauncherEstate::Item launcher_command::save_for_exec() const {
   out.set_progress(progress.get());
   for (auto fd : {exec_status.get(), progress.get()})
     fcntl(fd, F_SETFD, 0);
-  std::vector<line_cutter::line> begun;
-  line_cutter{lines}.finish(begun);
+  std::vector<line_cutter::line> partial_lines;
+  line_cutter{lines}.finish(partial_lines);
   // Add a byte, so that the line is detected as too long again after the exec.
-  for (auto& x : begun)
+  for (auto& x : partial_lines)
     out.set_line(x.text + (x.truncated ? " " : ""));
   return out;
 }

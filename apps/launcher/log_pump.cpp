@@ -33,7 +33,7 @@ void watch_input(const unique_fd& set, const unique_fd& fd, void* tag) {
   epoll_ctl(set.get(), EPOLL_CTL_ADD, fd.get(), &event);
 }
 
-int bytes_in(const unique_fd& pipe) {
+int unread_bytes_in(const unique_fd& pipe) {
   auto size = 0;
   ioctl(pipe.get(), FIONREAD, &size);
   return size;
@@ -63,7 +63,8 @@ log_pump::log_pump(const proto::LauncherEstate& estate)
 log_pump::~log_pump() {
   stop();
   for (auto& x : lines_)
-    for (ssize_t left = bytes_in(x.second.pipe); left > 0; left -= pump_bytes)
+    for (ssize_t left = unread_bytes_in(x.second.pipe); left > 0;
+         left -= pump_bytes)
       copy(x);
 }
 
@@ -78,7 +79,7 @@ bool log_pump::is_drained(uint64_t id) const {
   auto [first, end] = lines_.equal_range(id);
   // Check in this order: the thread sets `busy_` before it empties the pipe.
   return std::all_of(first, end, [this](auto& x) {
-    return bytes_in(x.second.pipe) == 0 && busy_ != &x.second;
+    return unread_bytes_in(x.second.pipe) == 0 && busy_ != &x.second;
   });
 }
 

@@ -16,7 +16,7 @@ namespace coppice {
 
 namespace {
 
-constexpr auto rank_file = "/proc/self/oom_score_adj";
+constexpr auto oom_score_adj_file = "/proc/self/oom_score_adj";
 
 /// Added to a command's oom_score_adj: it counts as using 50% more of all
 /// memory.
@@ -26,8 +26,8 @@ constexpr int max_oom_score_adj = 1'000;
 
 } // namespace
 
-oom_rank::oom_rank() : file_(open(rank_file, O_WRONLY | O_CLOEXEC)) {
-  std::ifstream{rank_file} >> own_;
+oom_rank::oom_rank() : file_(open(oom_score_adj_file, O_WRONLY | O_CLOEXEC)) {
+  std::ifstream{oom_score_adj_file} >> own_;
 }
 
 void oom_rank::raise(bool is_raised) {

@@ -25,6 +25,7 @@ private:
   unique_fd file_;
   /// The launcher's original oom_score_adj.
   int own_ = 0;
+  /// Whether the OOM score of this process is raised to that of commands.
   bool is_raised_ = false;
 };
 

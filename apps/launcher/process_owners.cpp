@@ -41,13 +41,13 @@ std::optional<uint64_t> process_owners::release(pid_t pid) {
 }
 
 void process_owners::refresh() {
-  unknown_.clear();
+  pids_without_owner_.clear();
   for (auto pid : own_children()) {
     if (owners_.contains(pid))
       continue;
     auto id = find_owner(pid);
     if (!id) {
-      unknown_.push_back(pid);
+      pids_without_owner_.push_back(pid);
     } else if (auto i = orphans_.find(*id); i != orphans_.end()) {
       i->second.push_back(pid);
       owners_[pid] = *id;
@@ -58,7 +58,7 @@ void process_owners::refresh() {
 }
 
 void process_owners::kill_unknown() {
-  for (auto pid : std::exchange(unknown_, {}))
+  for (auto pid : std::exchange(pids_without_owner_, {}))
     if (orphans_.empty())
       kill_tree(pid);
 }

@@ -46,7 +46,7 @@ public:
 
   /// Returns whether `refresh` has found orphans of unknown origin.
   bool has_unknown() const {
-    return !unknown_.empty();
+    return !pids_without_owner_.empty();
   }
 
 private:
@@ -60,6 +60,7 @@ private:
   /// Orphans of each command that is not over.
   std::unordered_map<uint64_t, std::vector<pid_t>> orphans_;
 
+  /// The files that each command has as its output, by launch id.
   std::unordered_map<uint64_t, std::vector<file_id>> outputs_;
 
   /// Command ids by session id.
@@ -68,7 +69,7 @@ private:
   /// Command ids by pid, for all known children.
   std::unordered_map<pid_t, uint64_t> owners_;
 
-  std::vector<pid_t> unknown_;
+  std::vector<pid_t> pids_without_owner_;
 };
 
 } // namespace coppice

@@ -23,7 +23,7 @@ std::string cause_or_error(const proto::Task& x) {
   return x.cause().empty() ? render_error(x.error()) : x.cause();
 }
 
-std::string note_of_run(const proto::Task& x) {
+std::string run_summary_text(const proto::Task& x) {
   if (has_failed(x.state()))
     return cause_or_error(x);
   if (x.state() == proto::SUCCEEDED)
@@ -65,7 +65,7 @@ std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
     rows.push_back({x.id(), x.paused() ? "paused" : shown_state(x),
                     render_time(x.submitted_ms()),
                     has_run ? render_duration(end - x.began_ms()) : "",
-                    render_own_time(x), note_of_run(x)});
+                    render_own_time(x), run_summary_text(x)});
   }
   if (std::ranges::any_of(rows, [](auto& row) { return !row[4].empty(); }))
     return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "FOR", "NOTE"},

@@ -15,7 +15,7 @@ namespace coppice {
 
 namespace {
 
-const char* form_name(const proto::ServiceRow& x) {
+const char* service_form_name(const proto::ServiceRow& x) {
   return x.spec().form() == proto::NATIVE_SERVICE ? "native" : "process";
 }
 
@@ -31,8 +31,8 @@ std::string state_of(const proto::ServiceRow& row) {
          + std::to_string(instances_of(row.spec())) + " ready";
 }
 
-std::string place_state(const proto::ServiceRow& row,
-                        const proto::ServicePlace& x) {
+std::string instance_state_text(const proto::ServiceRow& row,
+                                const proto::ServicePlace& x) {
   if (x.node().empty())
     return row.stopped() ? "stopped" : "waiting";
   return describe(x.status());
@@ -96,7 +96,7 @@ std::string render_services(const std::vector<proto::ServiceRow>& xs,
       if (!x.node().empty())
         nodes += (nodes.empty() ? "" : ",") + x.node();
     }
-    rows.push_back({row.spec().name(), form_name(row), state_of(row),
+    rows.push_back({row.spec().name(), service_form_name(row), state_of(row),
                     render_age(changed, now), std::to_string(row.revision()),
                     nodes, memory_of(row, memory), restarts_of(row)});
     notes += notes_of(row);
@@ -111,7 +111,7 @@ std::string render_service(const proto::ServiceRow& row, unix_ms now,
                            const proto::HistoryReply& memory) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : row.places())
-    rows.push_back({std::to_string(x.instance()), place_state(row, x),
+    rows.push_back({std::to_string(x.instance()), instance_state_text(row, x),
                     render_age(x.changed_ms(), now), x.node(),
                     std::to_string(x.epoch()), x.address(),
                     x.node().empty() || x.revision() == 0

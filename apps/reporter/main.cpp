@@ -24,7 +24,7 @@ using text = std::string_view;
 
 constexpr int progress_descriptor = 3;
 
-text variable(const char* name) {
+text env_variable(const char* name) {
   auto* value = std::getenv(name);
   return value ? value : "";
 }
@@ -35,16 +35,16 @@ bool is_number(text x) {
          && x.find('.') == x.rfind('.');
 }
 
-bool is_stage(text x) {
+bool is_valid_stage_path(text x) {
   return !x.empty() && x.size() <= 128 && x.front() != '/' && x.back() != '/'
          && x.find("//") == x.npos && std::ranges::count(x, '/') < 8
          && std::ranges::all_of(x, [](char c) { return c > ' ' && c <= '~'; });
 }
 
-bool has_pipe() {
-  auto* inode = std::strrchr(variable("COPPICE_PROGRESS_PIPE").data(), ':');
+bool has_progress_pipe() {
+  auto* inode = std::strrchr(env_variable("COPPICE_PROGRESS_PIPE").data(), ':');
   struct stat file_info {};
-  return inode && variable("COPPICE_PROGRESS_FD") == "3"
+  return inode && env_variable("COPPICE_PROGRESS_FD") == "3"
          && ::fstat(progress_descriptor, &file_info) == 0
          && S_ISFIFO(file_info.st_mode)
          && file_info.st_ino == std::strtoull(inode + 1, nullptr, 10);
@@ -80,7 +80,7 @@ bool report(text verb, std::span<char*> words) {
   if (verb == "stage") {
     auto* weight = text{words[0]}.starts_with("--weight=") ? words[0] : nullptr;
     words = words.subspan(weight ? 1 : 0);
-    if (words.size() < 2 || !is_stage(words[0]) || !out.add(words[0])
+    if (words.size() < 2 || !is_valid_stage_path(words[0]) || !out.add(words[0])
         || (weight
             && !(is_number(weight + 9) && std::strpbrk(weight, "123456789")
                  && out.add(weight + 2))))
@@ -90,13 +90,13 @@ bool report(text verb, std::span<char*> words) {
   return (verb == "result"
           || ((verb == "stage" || verb == "progress") && is_number(words[0])))
          && std::ranges::all_of(words, [&](text x) { return out.add(x); })
-         && has_pipe() && out.write();
+         && has_progress_pipe() && out.write();
 }
 
 /// Execs the first `coppice` in PATH that is not a reporter, if there is one.
 void exec_coppice_from_path(char** argv) {
   std::array<char, PATH_MAX> file;
-  for (auto rest = variable("PATH"); !rest.empty();) {
+  for (auto rest = env_variable("PATH"); !rest.empty();) {
     auto n = std::min(rest.find(':'), rest.size());
     auto* end = file.data() + n;
     if (n > 0 && n + sizeof("/.reporter") <= file.size()) {

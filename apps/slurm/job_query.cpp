@@ -19,11 +19,11 @@ namespace {
 /// Batch size for full tasks; small because each includes its spec and script.
 constexpr size_t tasks_per_request = 100;
 
-bool passes(const words& wanted, const std::string& value) {
+bool matches_filter(const words& wanted, const std::string& value) {
   return wanted.empty() || std::ranges::count(wanted, value) > 0;
 }
 
-bool is_recent(const job_filter& filter, const proto::Task& x) {
+bool is_active_or_recent(const job_filter& filter, const proto::Task& x) {
   return !has_ended(x.state())
          || (filter.ended_since
              && x.changed_ms() / 1'000 >= *filter.ended_since);
@@ -31,7 +31,7 @@ bool is_recent(const job_filter& filter, const proto::Task& x) {
 
 bool is_selected(const job_filter& filter, const job_record& x) {
   auto has = [&](const words& wanted, const char* field) {
-    return passes(wanted, value_in(x.fields, field));
+    return matches_filter(wanted, value_in(x.fields, field));
   };
   return (x.ended == 0
           || (filter.ended_since && x.ended >= *filter.ended_since))
@@ -68,13 +68,13 @@ result<job_selection> list_jobs(session& self, const job_filter& filter) {
   job_selection out;
   auto listed = visit_list(self, request, [&](const proto::Task& x) {
     if (auto id = parse_task_id(x.id());
-        id && is_slurm_job(x) && is_recent(filter, x))
+        id && is_slurm_job(x) && is_active_or_recent(filter, x))
       out[id.value()];
   });
   return listed ? result<job_selection>{out} : listed.error();
 }
 
-job_selection merge_names(const std::vector<job_name>& names) {
+job_selection select_named_jobs(const std::vector<job_name>& names) {
   job_selection out;
   for (auto& x : names) {
     auto [known, is_new] = out.try_emplace(x.task, x.indexes);
@@ -103,7 +103,7 @@ get_pieces(session& self, const proto::Task& job, const job_filter& filter,
       = x.piece() < indexes.size()
         && (view.indexes.empty()
             || std::ranges::binary_search(view.indexes, indexes[x.piece()]));
-    if (is_wanted && is_recent(filter, x) && has_own_record(job, x))
+    if (is_wanted && is_active_or_recent(filter, x) && has_own_record(job, x))
       detailed.push_back(x.id());
     out[x.piece()].Swap(&x);
   });
@@ -115,9 +115,9 @@ get_pieces(session& self, const proto::Task& job, const job_filter& filter,
   return out;
 }
 
-result<std::vector<job_record>> describe_task(session& self, proto::Task x,
-                                              array_selection view,
-                                              const job_filter& filter) {
+result<std::vector<job_record>> job_records_of(session& self, proto::Task x,
+                                               array_selection view,
+                                               const job_filter& filter) {
   auto now = std::time(nullptr);
   if (x.has_piece()) { // The user has named an element by its own number.
     auto piece = x.piece();
@@ -201,8 +201,8 @@ result<std::vector<proto::Task>> get_tasks(session& self, const words& ids) {
 
 result<std::vector<job_record>> find_jobs(session& self,
                                           const job_filter& filter) {
-  auto selection
-    = filter.jobs.empty() ? list_jobs(self, filter) : merge_names(filter.jobs);
+  auto selection = filter.jobs.empty() ? list_jobs(self, filter)
+                                       : select_named_jobs(filter.jobs);
   if (!selection)
     return selection.error();
   words ids;
@@ -220,7 +220,7 @@ result<std::vector<job_record>> find_jobs(session& self,
   for (auto& x : tasks.value()) {
     const array_selection view{selection.value()[parse_task_id(x.id()).value()],
                                filter.expands_arrays};
-    auto records = describe_task(self, std::move(x), view, filter);
+    auto records = job_records_of(self, std::move(x), view, filter);
     if (!records)
       return records;
     for (auto& record : records.value())

@@ -82,6 +82,7 @@ public:
   }
 
 private:
+  /// Returns the value of the job's environment variable *name*.
   std::string get(std::string_view name) const {
     return value_in(environment_, name);
   }
@@ -152,7 +153,7 @@ private:
     for (auto status = 0;;) {
       auto signal = next_signal(1h);
       if (signal.is_stop)
-        report_stop();
+        print_cancellation_notice();
       else if (signal.number > step_signal_offset)
         signal_steps(signal.number - step_signal_offset);
       else if (signal.number != 0 && signal.number != SIGCHLD)
@@ -168,7 +169,7 @@ private:
         kill(pid, signal);
   }
 
-  void report_stop() {
+  void print_cancellation_notice() {
     if (std::exchange(is_stopping_, true))
       return;
     auto now = std::time(nullptr);
@@ -205,7 +206,7 @@ private:
     while (!is_stopping_
            && access((folder_ / requeue_mark).c_str(), F_OK) == 0) {
       if (next_signal(1s).is_stop)
-        report_stop();
+        print_cancellation_notice();
       if (std::chrono::steady_clock::now() >= give_up_at)
         return 1;
     }

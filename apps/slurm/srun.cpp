@@ -84,8 +84,9 @@ public:
     block_signals();
     auto step = registry.add_step();
     for (uint32_t task = 0; task < plan_.tasks && code_ == 0; ++task)
-      if (auto started = start_task(
-            task, task_environment(options_, job_, plan_, step, task, gpus));
+      if (auto started
+          = start_task(task, task_environment(options_, job_environment_, plan_,
+                                              step, task, gpus));
           !started) {
         self_.report("error: " + started.error().message);
         code_ = 2;
@@ -101,7 +102,7 @@ public:
 
 private:
   std::vector<uint32_t> await_resources(step_registry& registry) {
-    auto id = value_in(job_, "SLURM_JOB_ID");
+    auto id = value_in(job_environment_, "SLURM_JOB_ID");
     for (auto polls = 0;; ++polls) {
       if (auto gpus = registry.try_to_take(plan_)) {
         if (polls > 0 && !options_.has("quiet"))
@@ -137,9 +138,10 @@ private:
     auto pattern = options_.text(
       stream == 2 && options_.has("error") ? "error" : "output", "all");
     auto path = fill_file_pattern(pattern, values);
-    auto appends = lower_case(options_.text("open-mode",
-                                            value_in(job_, open_mode_variable)))
-                     .starts_with('a');
+    auto appends
+      = lower_case(options_.text("open-mode", value_in(job_environment_,
+                                                       open_mode_variable)))
+          .starts_with('a');
     auto file = lower_case(pattern) == "all"
                   ? unique_fd{fcntl(stream, F_DUPFD_CLOEXEC, 3)}
                   : open_output(path, !opened_.insert(path).second || appends);
@@ -207,8 +209,8 @@ private:
 
   void record_failure(uint32_t task, int status) {
     auto is_signal = WIFSIGNALED(status);
-    self_.report("error: " + value_in(job_, "SLURMD_NODENAME") + ": task "
-                 + std::to_string(task) + ": "
+    self_.report("error: " + value_in(job_environment_, "SLURMD_NODENAME")
+                 + ": task " + std::to_string(task) + ": "
                  + (is_signal ? strsignal(WTERMSIG(status))
                               : "Exited with exit code "
                                   + std::to_string(WEXITSTATUS(status))));
@@ -221,7 +223,7 @@ private:
   session& self_;
   const parsed_options& options_;
   step_plan plan_;
-  variables job_ = own_environment();
+  variables job_environment_ = own_environment();
   /// The numbers of the running tasks, by process id.
   std::map<pid_t, uint32_t> tasks_;
   /// Write ends of the pipes that copy standard input to the tasks.

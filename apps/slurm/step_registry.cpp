@@ -16,9 +16,9 @@ namespace {
 
 // Byte offsets of the locks in the file. The first lock guards all changes.
 constexpr off_t registry_guard = 0;
-constexpr off_t first_cpu = 1;
-constexpr off_t first_gpu = 10'000;
-constexpr off_t first_step = 20'000;
+constexpr off_t cpu_locks_offset = 1;
+constexpr off_t gpu_locks_offset = 10'000;
+constexpr off_t step_locks_offset = 20'000;
 
 } // namespace
 
@@ -57,10 +57,11 @@ step_registry::try_to_take(const step_plan& x) {
   if (x.overlaps)
     return gpus;
   lock(F_SETLKW, F_WRLCK, registry_guard);
-  gpus = take_free(first_gpu, x.job_gpus.size(), x.gpus);
-  auto has_all = gpus.size() == x.gpus
-                 && take_free(first_cpu, x.job_cpus, x.cpus).size() == x.cpus;
-  lock(F_SETLK, F_UNLCK, registry_guard, has_all ? 1 : first_step);
+  gpus = take_free(gpu_locks_offset, x.job_gpus.size(), x.gpus);
+  auto has_all
+    = gpus.size() == x.gpus
+      && take_free(cpu_locks_offset, x.job_cpus, x.cpus).size() == x.cpus;
+  lock(F_SETLK, F_UNLCK, registry_guard, has_all ? 1 : step_locks_offset);
   return has_all ? std::optional{gpus} : std::nullopt;
 }
 
@@ -69,7 +70,7 @@ uint32_t step_registry::add_step() {
   lock(F_SETLKW, F_WRLCK, registry_guard);
   auto number = lseek(file_.get(), 0, SEEK_END);
   if (ftruncate(file_.get(), number + 1) == 0)
-    lock(F_SETLK, F_WRLCK, first_step + number);
+    lock(F_SETLK, F_WRLCK, step_locks_offset + number);
   lock(F_SETLK, F_UNLCK, registry_guard);
   return static_cast<uint32_t>(number);
 }
@@ -79,7 +80,7 @@ std::vector<pid_t> step_registry::running_steps() const {
   for (off_t i = 0, count = lseek(file_.get(), 0, SEEK_END); i < count; ++i) {
     struct flock range {};
     range.l_type = F_WRLCK;
-    range.l_start = first_step + i;
+    range.l_start = step_locks_offset + i;
     range.l_len = 1;
     if (fcntl(file_.get(), F_GETLK, &range) == 0 && range.l_type != F_UNLCK
         && range.l_pid > 0)

@@ -25,7 +25,7 @@ namespace {
 /// --follow`.
 constexpr auto exec_failed = static_cast<exit_code>(125);
 
-unique_fd copy_of(int fd) {
+unique_fd duplicate_fd(int fd) {
   return unique_fd{::fcntl(fd, F_DUPFD_CLOEXEC, 3)};
 }
 
@@ -54,13 +54,13 @@ bool pass_signal(int number, frame_mailbox& to) {
 /// the command ends.
 exec_end relay_command(frame_mailbox& frames, signal_pipe& signals) {
   channel_pump pump{frames};
-  auto input = copy_of(STDIN_FILENO);
+  auto input = duplicate_fd(STDIN_FILENO);
   if (auto end = frame_for(0); !input) {
     end.set_ends(true);
     frames.send(end);
   }
-  pump.add(0, std::move(input), copy_of(STDOUT_FILENO));
-  pump.add(1, {}, copy_of(STDERR_FILENO));
+  pump.add(0, std::move(input), duplicate_fd(STDOUT_FILENO));
+  pump.add(1, {}, duplicate_fd(STDERR_FILENO));
   exec_end out;
   while (!frames.is_closed() && (!out.status || pump.is_writing())) {
     pump.turn(signals.fd(), [&](const proto::AttachFrame& x) {

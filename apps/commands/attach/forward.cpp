@@ -211,6 +211,7 @@ private:
   unique_fd listener_;
   std::string address_;
   std::string last_message_;
+  /// Whether a session with the target has been opened at least once.
   bool has_served_ = false;
 };
 

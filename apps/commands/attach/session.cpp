@@ -56,7 +56,7 @@ client_session::open(context& ctx, proto::AttachRequest first) {
 client_session::client_session(const client_options& how,
                                proto::AttachRequest next)
   : how_(how),
-    next_(std::move(next)) {
+    request_template_(std::move(next)) {
   // Short, so that the threads soon notice the end of the session.
   how_.persistence = how_.patience = std::chrono::seconds{2};
   how_.answer = std::chrono::seconds{10};
@@ -99,7 +99,7 @@ bool client_session::exchange(client& to, proto::AttachRequest x) {
 
 void client_session::read_frames() {
   client to{how_};
-  auto x = next_;
+  auto x = request_template_;
   x.set_wait_ms(static_cast<uint32_t>(max_frame_wait.count()));
   do
     *x.mutable_frames() = frames_.next_batch(false);
@@ -108,7 +108,7 @@ void client_session::read_frames() {
 
 void client_session::write_frames() {
   client to{how_};
-  auto x = next_;
+  auto x = request_template_;
   do {
     std::unique_lock lock{mutex_};
     has_work_.wait(

@@ -58,7 +58,7 @@ private:
 
   client_options how_;
 
-  proto::AttachRequest next_;
+  proto::AttachRequest request_template_;
 
   std::mutex mutex_;
 

@@ -17,7 +17,7 @@ namespace {
 
 std::atomic<int> signal_write_end = -1;
 
-void write_signal(int number) {
+void write_signal_to_pipe(int number) {
   auto before = errno;
   auto byte = static_cast<char>(number);
   [[maybe_unused]] auto n = ::write(signal_write_end, &byte, 1);
@@ -37,14 +37,14 @@ std::optional<proto::WindowSize> local_window_size() {
 }
 
 raw_terminal::raw_terminal() {
-  ::tcgetattr(STDIN_FILENO, &before_);
-  auto raw = before_;
+  ::tcgetattr(STDIN_FILENO, &previous_settings_);
+  auto raw = previous_settings_;
   ::cfmakeraw(&raw);
   ::tcsetattr(STDIN_FILENO, TCSADRAIN, &raw);
 }
 
 raw_terminal::~raw_terminal() {
-  ::tcsetattr(STDIN_FILENO, TCSADRAIN, &before_);
+  ::tcsetattr(STDIN_FILENO, TCSADRAIN, &previous_settings_);
 }
 
 signal_pipe::signal_pipe(std::initializer_list<int> signals) {
@@ -55,7 +55,7 @@ signal_pipe::signal_pipe(std::initializer_list<int> signals) {
   read_end_ = unique_fd{ends[0]};
   signal_write_end = ends[1];
   for (auto x : signals)
-    if (std::signal(x, write_signal) == SIG_IGN)
+    if (std::signal(x, write_signal_to_pipe) == SIG_IGN)
       std::signal(x, SIG_IGN);
 }
 

@@ -30,7 +30,7 @@ public:
   raw_terminal& operator=(const raw_terminal&) = delete;
 
 private:
-  termios before_{};
+  termios previous_settings_{};
 };
 
 /// A self-pipe: for the rest of the process's life, the given signals are

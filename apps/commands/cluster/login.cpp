@@ -47,7 +47,7 @@ public:
     return ctx_.ask(std::move(request), nodes_, code);
   }
 
-  bool renew_profile() {
+  bool refresh_profile() {
     auto& file = ctx_.connection().credential;
     auto loaded = load_profile(file);
     if (!loaded)
@@ -68,6 +68,7 @@ public:
     return saved ? is_signed_in : fail(saved.error().message, exit_code::usage);
   }
 
+  /// Returns whether a node offers an HTTP API that this machine can use.
   bool has_api() const {
     return !usable_addresses(nodes_.nodes(), &proto::Node::api_url).empty();
   }
@@ -76,7 +77,7 @@ public:
     return uses_tls(nodes_.nodes());
   }
 
-  bool print_link() {
+  bool print_dashboard_link() {
     auto urls = usable_addresses(nodes_.nodes(), &proto::Node::dashboard_url);
     if (urls.empty())
       return fail(
@@ -124,8 +125,8 @@ exit_code log_in(context& ctx) {
   auto has_profile
     = !how.credential.empty() && !how.address.host.starts_with('@');
   if (steps.find_nodes()
-      && (!has_profile || !steps.has_tls() || steps.renew_profile()))
-    steps.print_link();
+      && (!has_profile || !steps.has_tls() || steps.refresh_profile()))
+    steps.print_dashboard_link();
   return steps.code;
 }
 
@@ -156,7 +157,7 @@ exit_code begin_profile(context& ctx, const host_port& manager,
             << " unless you name another\n";
   context joined{how, ctx.out, ctx.err};
   login_steps steps{joined};
-  if (!steps.find_nodes() || !steps.renew_profile())
+  if (!steps.find_nodes() || !steps.refresh_profile())
     ctx.complain(
       "warning: you have joined, but Python needs 'coppice login' later");
   else if (steps.has_api())

@@ -16,9 +16,11 @@ void declare_person(boost::program_options::options_description& x,
 
 bool has_person_options(const arguments& args);
 
+/// Builds the change to person *name* from `--product` and `--user`.
 result<proto::PersonCommand> read_person(const arguments& args,
                                          const std::string& name);
 
+/// Sends the change to a person's products and account to the cluster.
 exit_code send_person(context& ctx, const proto::PersonCommand& x);
 
 } // namespace coppice

@@ -53,7 +53,8 @@ result<action> prepare_tls_create(const arguments& args) {
   }};
 }
 
-result<action> prepare_fleet(const arguments& args, proto::Request request) {
+result<action> prepare_fleet_invite(const arguments& args,
+                                    proto::Request request) {
   using std::chrono::days;
   auto life = args.duration("for", std::chrono::seconds{1}, days{3'650});
   if (!life)
@@ -93,7 +94,7 @@ result<action> prepare_invite(const arguments& args) {
   if (has_person_options(args) && x.kind() != proto::Identity::CLIENT)
     return usage_error("--product and --user are for clients");
   if (x.kind() == proto::Identity::FLEET)
-    return prepare_fleet(args, request);
+    return prepare_fleet_invite(args, request);
   if (args.has("for"))
     return usage_error("--for is for fleets");
   auto& invite = *request.mutable_invite();
@@ -214,7 +215,7 @@ result<action> prepare_ca(const arguments&) {
 
 // -- changes ------------------------------------------------------------------
 
-result<action> prepare_trust(const arguments& args) {
+result<action> prepare_trust_change(const arguments& args) {
   proto::Request request;
   auto& x = *request.mutable_trust();
   std::string done;
@@ -264,9 +265,9 @@ constexpr std::array<tls_verb, 8> tls_verbs{{
    prepare_join},
   {"list", "", 0, 0, "json", prepare_tls_list},
   {"ca", "", 0, 0, "", prepare_ca},
-  {"revoke", "the name", 1, 1, "", prepare_trust},
-  {"replace", "", 0, 0, "", prepare_trust},
-  {"finish", "", 0, 0, "force", prepare_trust},
+  {"revoke", "the name", 1, 1, "", prepare_trust_change},
+  {"replace", "", 0, 0, "", prepare_trust_change},
+  {"finish", "", 0, 0, "force", prepare_trust_change},
 }};
 
 result<action> prepare_tls(const arguments& args) {

@@ -18,20 +18,21 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr auto packaged_config = "/etc/coppice/node.conf";
+constexpr auto packaged_config_file = "/etc/coppice/node.conf";
 
-exit_code stop_enrolment(context& ctx, const error& why) {
+exit_code report_enrolment_error(context& ctx, const error& why) {
   ctx.complain(why.message);
   return exit_code::usage;
 }
 
-result<node_config> config_in(const fs::path& file) {
-  if (std::error_code err; file.empty() && !fs::exists(packaged_config, err))
+result<node_config> load_enrolment_config(const fs::path& file) {
+  if (std::error_code err;
+      file.empty() && !fs::exists(packaged_config_file, err))
     return error{ec::invalid_argument,
                  "--config FILE is missing: the config file of this node"};
   // Load as insecure: the listen address may require the credential that does
   // not exist yet.
-  return load(file.empty() ? packaged_config : file,
+  return load(file.empty() ? packaged_config_file : file,
               {{"node.insecure", "yes", "--node.insecure"}});
 }
 
@@ -45,7 +46,7 @@ struct enrolment {
 result<enrolment> plan_enrolment(const proto::Identity& holder,
                                  const fs::path& config_file) {
   if (is_node(holder)) {
-    auto config = config_in(config_file);
+    auto config = load_enrolment_config(config_file);
     if (!config)
       return config.error();
     if (auto fits = check_holder(config.value(), holder); !fits)
@@ -88,7 +89,7 @@ exit_code save_credential(context& ctx, const fs::path& file,
   std::error_code ignored;
   auto is_first = !fs::exists(file, ignored);
   if (auto saved = tls::save_private_file(file, to_pem(x)); !saved)
-    return stop_enrolment(ctx, saved.error());
+    return report_enrolment_error(ctx, saved.error());
   ctx.out << describe(x.holder()) << " has its credential in "
           << printable(file.string()) << "\n";
   if (is_node(x.holder()) && is_first)
@@ -99,18 +100,18 @@ exit_code save_credential(context& ctx, const fs::path& file,
 } // namespace
 
 exit_code create_credential(context& ctx, const fs::path& config_file) {
-  auto config = config_in(config_file);
+  auto config = load_enrolment_config(config_file);
   if (!config)
-    return stop_enrolment(ctx, config.error());
+    return report_enrolment_error(ctx, config.error());
   auto& x = config.value();
   auto file = credential_file_of(x);
   if (!x.node.roles.manager)
-    return stop_enrolment(
+    return report_enrolment_error(
       ctx,
       {ec::invalid_argument,
        "node " + x.node.id + " is not a manager; it needs 'coppice tls join'"});
   if (has_credential(x))
-    return stop_enrolment(
+    return report_enrolment_error(
       ctx,
       {ec::conflict, file.string()
                        + " exists already; 'coppice tls replace' gives the "
@@ -118,7 +119,7 @@ exit_code create_credential(context& ctx, const fs::path& config_file) {
   auto made = tls::found_cluster(x.node.id, hosts_of(x),
                                  {wall_clock_ms(), x.tls.validity});
   if (!made)
-    return stop_enrolment(ctx, made.error());
+    return report_enrolment_error(ctx, made.error());
   auto code = save_credential(ctx, file, made.value());
   if (code == exit_code::success)
     ctx.out << "then invite all others: coppice tls invite "
@@ -131,14 +132,14 @@ exit_code join_cluster(context& ctx, const host_port& manager,
                        const fs::path& config) {
   auto plan = plan_enrolment(invitation.holder(), config);
   if (!plan)
-    return stop_enrolment(ctx, plan.error());
+    return report_enrolment_error(ctx, plan.error());
   auto& [file, hosts] = plan.value();
   // Check the file first, because joining uses up the invitation.
   auto ready = check_replaceable(file, invitation);
   if (ready)
     ready = tls::prepare_private_file(file);
   if (!ready)
-    return stop_enrolment(ctx, ready.error());
+    return report_enrolment_error(ctx, ready.error());
   proto::JoinRequest request;
   request.mutable_hosts()->Add(hosts.begin(), hosts.end());
   auto own = enrol({manager}, invitation, std::move(request),

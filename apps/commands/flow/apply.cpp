@@ -143,16 +143,16 @@ result<definition_file> read_definitions(const std::string& file) {
   return parsed;
 }
 
-std::string jobs_text(const proto::Flow& x) {
+std::string job_count_suffix(const proto::Flow& x) {
   return ", with " + std::to_string(x.jobs_size())
          + (x.jobs_size() == 1 ? " job" : " jobs");
 }
 
-std::string jobs_text(const proto::Trigger&) {
+std::string job_count_suffix(const proto::Trigger&) {
   return "";
 }
 
-std::string jobs_text(const proto::Calendar& x) {
+std::string job_count_suffix(const proto::Calendar& x) {
   return ", with " + std::to_string(x.dates_size())
          + (x.dates_size() == 1 ? " day" : " days");
 }
@@ -207,8 +207,8 @@ void take_changes(google::protobuf::RepeatedPtrField<T>& from,
     auto same = !is_new && MessageDifferencer::Equals(old->second, x);
     summary += printable(x.name())
                + (same     ? std::string{" is as it was"}
-                  : is_new ? " is new" + jobs_text(x)
-                           : " is changed" + jobs_text(x))
+                  : is_new ? " is new" + job_count_suffix(x)
+                           : " is changed" + job_count_suffix(x))
                + "\n";
     if (!same && !is_new)
       for (auto& line : describe_changes(old->second, x))
@@ -326,11 +326,13 @@ exit_code report_valid_definitions(context& ctx, apply_input order) {
   if (!warn_of(ctx, order.warnings, order.is_strict))
     return exit_code::usage;
   for (auto& x : all.put())
-    ctx.out << printable(x.name()) << " is right" << jobs_text(x) << "\n";
+    ctx.out << printable(x.name()) << " is right" << job_count_suffix(x)
+            << "\n";
   for (auto& x : all.put_triggers())
     ctx.out << printable(x.name()) << " is right\n";
   for (auto& x : all.put_calendars())
-    ctx.out << printable(x.name()) << " is right" << jobs_text(x) << "\n";
+    ctx.out << printable(x.name()) << " is right" << job_count_suffix(x)
+            << "\n";
   for (auto& x : flows_elsewhere(all))
     ctx.out << "the cluster must have the flow " << printable(x)
             << ", which is not in these files\n";

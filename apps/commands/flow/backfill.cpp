@@ -19,7 +19,7 @@ namespace coppice {
 
 namespace {
 
-constexpr int64_t day_s = 86'400;
+constexpr int64_t seconds_per_day = 86'400;
 
 struct backfill_options {
   /// Holds the name of the flow, and the parameters from `-p`.
@@ -28,6 +28,7 @@ struct backfill_options {
   std::string from;
   std::string to;
   size_t parallel = 1;
+  /// `--again`: also repeat runs that have run before.
   bool again = false;
   bool cancel = false;
   bool json = false;
@@ -45,7 +46,8 @@ public:
   }
 
   exit_code run() {
-    if (!read_flows() || !read_trigger() || !read_schedule() || !read_days())
+    if (!read_flows() || !read_trigger() || !read_schedule()
+        || !read_date_range())
       return code_;
     backfill_plan plan{followed_, times_, request_,
                        [this](auto& name) { return find_flow(name); }};
@@ -57,7 +59,7 @@ public:
       return code_;
     return run_backfill(ctx_, plan,
                         {flow_, options_.parallel, options_.again && is_older_,
-                         cancel_command()});
+                         cancel_command_line()});
   }
 
 private:
@@ -67,7 +69,7 @@ private:
     return false;
   }
 
-  std::string cancel_command() const {
+  std::string cancel_command_line() const {
     std::vector<std::string> words{"coppice", "flow",      "backfill",
                                    flow_,     "--from",    options_.from,
                                    "--to",    options_.to, "--cancel"};
@@ -131,7 +133,7 @@ private:
     return true;
   }
 
-  bool read_days() {
+  bool read_date_range() {
     auto& zone = times_.zone();
     auto begin = zone.parse(options_.from, rounding::up);
     auto end = zone.parse(options_.to, rounding::down);
@@ -143,9 +145,10 @@ private:
     // Without a time, include all of the last day. Include nothing in the
     // future.
     auto local = zone.to_local(end.value());
-    auto has_time
-      = options_.to.find(':') != std::string::npos && local % day_s != 0;
-    auto last = has_time ? end.value() : zone.from_local(local + day_s) - 1;
+    auto has_time = options_.to.find(':') != std::string::npos
+                    && local % seconds_per_day != 0;
+    auto last
+      = has_time ? end.value() : zone.from_local(local + seconds_per_day) - 1;
     if (auto next = times_.next(now_ms() / 1'000); next && *next <= last)
       ctx_.complain("times in the future are left out");
     request_ = {options_.start.parameters(), begin.value(),
@@ -167,6 +170,8 @@ private:
     return true;
   }
 
+  /// Warns of the limits of backfills on older managers. Returns false if they
+  /// cannot run this one.
   bool accept_older_cluster() {
     is_older_ = true;
     if (followed_.trigger.name() != flow_)

@@ -48,7 +48,7 @@ public:
       return okay;
     });
     if (okay && wait_for(0))
-      return conclude();
+      return print_totals();
     report_open_runs();
     return code_;
   }
@@ -194,7 +194,7 @@ private:
     return false;
   }
 
-  exit_code conclude() {
+  exit_code print_totals() {
     auto bad = failed_ + different_;
     ctx_.out << succeeded_ << " succeeded, " << bad << " did not, "
              << ran_before_ << " had run before\n";

@@ -38,7 +38,8 @@ result<> expect_utf8(const std::string& what, const std::string& text) {
   return usage_error(what + ": " + quote(text) + " is not valid UTF-8");
 }
 
-result<> set_names(const arguments& args, proto::TaskSpec& spec) {
+result<> set_product_key_and_name(const arguments& args,
+                                  proto::TaskSpec& spec) {
   for (auto* option : {"product", "key", "name"})
     if (auto okay = expect_utf8(std::string{"--"} + option, args.text(option));
         !okay)
@@ -49,7 +50,7 @@ result<> set_names(const arguments& args, proto::TaskSpec& spec) {
   return ok();
 }
 
-result<> set_start(const arguments& args, proto::TaskSpec& spec) {
+result<> set_start_time(const arguments& args, proto::TaskSpec& spec) {
   auto delay = args.duration("in", milliseconds{0}, max_stated_duration);
   if (!delay)
     return delay.error();
@@ -107,7 +108,7 @@ std::string as_flag(std::string_view key) {
   return out;
 }
 
-error missing_requirement(const option_field& x) {
+error missing_option_error(const option_field& x) {
   std::vector<std::string> flags;
   for (auto key : x.requires_any)
     if (!key.empty())
@@ -124,7 +125,7 @@ result<> check_combination(const proto::TaskSpec& spec) {
     return option->key == "memory_max" && has_option(spec, "ram")
              ? usage_error(
                "--memory-max is for --memory; did you mean --ram-max?")
-             : missing_requirement(*option);
+             : missing_option_error(*option);
   auto& asked = spec.exec().resources();
   if (asked.ram_max_bytes() > 0 && asked.ram_max_bytes() < asked.ram_bytes())
     return usage_error("--ram-max is less than --ram");
@@ -311,7 +312,7 @@ result<proto::SpecChange> spec_change(const arguments& args) {
   auto& values = *out.mutable_values();
   if (auto okay = set_words(args, values, !args.text("script").empty()); !okay)
     return okay.error();
-  for (auto* set : {set_names, set_start})
+  for (auto* set : {set_product_key_and_name, set_start_time})
     if (auto okay = set(args, values); !okay)
       return okay.error();
   for (auto [key, is_given] : {std::pair{"command", args.separated},
@@ -340,10 +341,10 @@ result<proto::SpecChange> spec_change(const arguments& args) {
 
 result<> add_run_options(const arguments& args, proto::TaskSpec& spec) {
   proto::TaskSpec names;
-  auto okay = set_names(args, names);
+  auto okay = set_product_key_and_name(args, names);
   names.set_notify(args.has("notify"));
   spec.MergeFrom(names);
-  for (auto* set : {set_start, set_options, set_waits, set_private_env})
+  for (auto* set : {set_start_time, set_options, set_waits, set_private_env})
     if (okay)
       okay = set(args, spec);
   return okay;
@@ -359,8 +360,8 @@ void warn_of_slurm_directives(context& ctx, const proto::TaskSpec& spec) {
 result<proto::TaskSpec> exec_spec(const arguments& args) {
   proto::TaskSpec spec;
   spec.set_notify(args.has("notify"));
-  for (auto* set : {set_command, set_names, set_start, set_split, set_options,
-                    set_waits, set_private_env})
+  for (auto* set : {set_command, set_product_key_and_name, set_start_time,
+                    set_split, set_options, set_waits, set_private_env})
     if (auto okay = set(args, spec); !okay)
       return okay.error();
   return spec;

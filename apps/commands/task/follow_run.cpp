@@ -18,9 +18,9 @@ namespace coppice {
 namespace {
 
 // The exit codes that timeout(1) and shells use for these cases.
-constexpr auto ran_too_long = static_cast<exit_code>(124);
-constexpr auto cannot_be_started = static_cast<exit_code>(127);
-constexpr auto was_terminated = static_cast<exit_code>(128 + SIGTERM);
+constexpr auto exit_timed_out = static_cast<exit_code>(124);
+constexpr auto exit_not_started = static_cast<exit_code>(127);
+constexpr auto exit_terminated = static_cast<exit_code>(128 + SIGTERM);
 
 /// Fetches a task; prints an error if that fails.
 std::optional<proto::Task> fetch_task(context& ctx, const std::string& id) {
@@ -42,12 +42,12 @@ exit_code exit_code_of(const proto::Task& x) {
   if (x.state() == proto::SUCCEEDED)
     return exit_code::success;
   if (x.state() == proto::CANCELLED)
-    return was_terminated;
+    return exit_terminated;
   if (x.state() == proto::TIMED_OUT || x.error().code() == "stalled"
       || x.error().code() == attempt_timeout_code)
-    return ran_too_long;
+    return exit_timed_out;
   if (x.error().code() == "cannot_start")
-    return cannot_be_started;
+    return exit_not_started;
   if (x.exit_status() > 0 && x.exit_status() < 256)
     return static_cast<exit_code>(x.exit_status());
   return x.has_pieces() ? exit_code::work_failed : follow_failed;

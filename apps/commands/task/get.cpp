@@ -96,6 +96,7 @@ result<> print_files(context& ctx, bool json, const manifest& xs) {
   return ok();
 }
 
+/// Returns whether the managers are new enough for the options in *what*.
 bool cluster_supports_get(context& ctx, const get_options& what,
                           exit_code& code) {
   return !what.is_checkpoint

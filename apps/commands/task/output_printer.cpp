@@ -28,7 +28,7 @@ public:
     switch (x.what) {
       case output_item::kind::data:
         ctx_.out << x.text << std::flush;
-        is_in_line_ = !x.text.ends_with('\n');
+        is_mid_line_ = !x.text.ends_with('\n');
         break;
       case output_item::kind::gap:
         complain(x.missing_bytes == 0
@@ -61,14 +61,15 @@ private:
   /// Ends a partial line of output on the terminal, so that a note starts on a
   /// new line.
   void end_line() {
-    if (std::exchange(is_in_line_, false) && shares_terminal_)
+    if (std::exchange(is_mid_line_, false) && shares_terminal_)
       ctx_.err << '\n';
   }
 
   context& ctx_;
   output_notes notes_;
+  /// Whether both stdout and stderr are terminals.
   bool shares_terminal_;
-  bool is_in_line_ = false;
+  bool is_mid_line_ = false;
 };
 
 template <class Reader>

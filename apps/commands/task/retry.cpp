@@ -42,7 +42,7 @@ void declare_retry(po::options_description& x) {
   declare_changeable(x);
 }
 
-void add_names(std::string_view text, proto::RetryRequest& out) {
+void add_job_names(std::string_view text, proto::RetryRequest& out) {
   for (size_t at = 0; at <= text.size();) {
     auto end = std::min(text.find(',', at), text.size());
     auto name = without_blanks(text.substr(at, end - at));
@@ -80,8 +80,8 @@ exit_code retry_with_latest(context& ctx, const task_change<retried_item>& what,
   return code;
 }
 
-result<action> prepare_fresh(const arguments& args,
-                             task_change<retried_item> what) {
+result<action> prepare_fresh_retry(const arguments& args,
+                                   task_change<retried_item> what) {
   if (args.has("from") || args.has("only") || args.has("latest"))
     return usage_error("--fresh is for single tasks; name a job as RUN/JOB");
   what.request.mutable_retry()->set_fresh(true);
@@ -133,7 +133,7 @@ result<action> prepare_retry(const arguments& given) {
   auto& request = *what.request.mutable_retry();
   for (auto* option : {"from", "only"})
     if (args.has(option)) {
-      add_names(args.text(option), request);
+      add_job_names(args.text(option), request);
       if (request.jobs().empty() || args.words.size() > 1)
         return usage_error("--" + std::string{option}
                            + (request.jobs().empty()
@@ -143,7 +143,7 @@ result<action> prepare_retry(const arguments& given) {
   if (args.has("only"))
     request.set_how(proto::ONLY_THESE);
   if (args.has("fresh"))
-    return prepare_fresh(args, std::move(what));
+    return prepare_fresh_retry(args, std::move(what));
   if (!args.has("latest"))
     return prepare_change<retried_item>(args, what);
   auto ids = task_ids(args, 1);

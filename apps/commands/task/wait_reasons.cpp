@@ -37,11 +37,11 @@ proto::ExplainReply explain_first_part(context& ctx, const std::string& id) {
 } // namespace
 
 std::string wait_reasons::news(context& ctx) {
-  if (clock::now() < due_)
+  if (clock::now() < next_poll_at_)
     return {};
   poll_delay_
     = std::min<clock::duration>(4 * poll_delay_, std::chrono::hours{1});
-  due_ = clock::now() + poll_delay_;
+  next_poll_at_ = clock::now() + poll_delay_;
   auto x = explain_first_part(ctx, id_);
   auto out = x.task().id() + " waits:";
   for (auto i = 0; i < std::min(x.lines_size(), 3); ++i)

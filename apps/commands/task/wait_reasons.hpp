@@ -24,7 +24,7 @@ private:
 
   std::string id_;
   clock::duration poll_delay_ = std::chrono::seconds{3};
-  clock::time_point due_ = clock::now() + poll_delay_;
+  clock::time_point next_poll_at_ = clock::now() + poll_delay_;
   /// The last line that `news` returned, so that it is not repeated.
   std::string last_line_;
 };
