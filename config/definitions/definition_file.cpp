@@ -41,7 +41,8 @@ void read_root(toml_reader& in, const toml_value& root,
     *out.add_put() = std::move(flow);
 }
 
-result<> check_times(const proto::Schedule& x, const calendar_finder& find) {
+result<> check_schedule_times(const proto::Schedule& x,
+                              const calendar_finder& find) {
   auto times = schedule::make(x, find);
   return times ? times.value().check_use() : times.error();
 }
@@ -83,7 +84,8 @@ result<> check_definitions(const proto::DefinitionCommand& change) {
   for (auto& x : change.put()) {
     if (auto plan = plan_flow(x); !plan)
       return plan.error();
-    if (auto okay = check_times(x.trigger(), find); x.has_trigger() && !okay)
+    if (auto okay = check_schedule_times(x.trigger(), find);
+        x.has_trigger() && !okay)
       return refuse("trigger.", okay.error());
     if (auto okay = check_new_definition(x, [](auto&) { return nullptr; });
         !okay)
@@ -91,7 +93,7 @@ result<> check_definitions(const proto::DefinitionCommand& change) {
   }
   for (auto& x : change.put_triggers()) {
     auto path = "trigger." + x.name() + ".";
-    if (auto okay = check_times(x.schedule(), find); !okay)
+    if (auto okay = check_schedule_times(x.schedule(), find); !okay)
       return refuse(path, okay.error());
     if (auto okay = check_new_definition(x); !okay)
       return refuse(path, okay.error());
@@ -103,7 +105,7 @@ result<> check_definitions(const proto::DefinitionCommand& change) {
   return ok();
 }
 
-std::string key_in(const error& x) {
+std::string key_named_in_error(const error& x) {
   return x.message.substr(0, x.message.find(": "));
 }
 
@@ -154,7 +156,7 @@ std::optional<definition_file> without_own_entries(const definition_file& file,
 error definition_file::locate(const error& x) const {
   // A missing key has no line number. Use the line of its default, or else that
   // of the enclosing section.
-  auto key = key_in(x);
+  auto key = key_named_in_error(x);
   auto found = lines.find(key);
   if (found == lines.end() && key.starts_with("jobs."))
     found = lines.find("defaults" + key.substr(key.rfind('.')));
@@ -175,7 +177,7 @@ result<> definition_file::check_with(
   if (okay)
     return okay;
   auto& why = okay.error();
-  if (auto other = without_own_entries(*this, key_in(why)))
+  if (auto other = without_own_entries(*this, key_named_in_error(why)))
     if (auto again = test(other->change);
         !again && again.error().message == why.message)
       return other->locate(why);

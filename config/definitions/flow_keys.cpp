@@ -21,14 +21,15 @@ namespace coppice {
 
 namespace {
 
-constexpr std::array<std::pair<std::string_view, proto::RunIf>, 6> rules{{
-  {"all-succeeded", proto::ALL_SUCCEEDED},
-  {"none-failed", proto::NONE_FAILED},
-  {"any-succeeded", proto::ANY_SUCCEEDED},
-  {"any-failed", proto::ANY_FAILED},
-  {"all-ended", proto::ALL_ENDED},
-  {"always", proto::ALWAYS},
-}};
+constexpr std::array<std::pair<std::string_view, proto::RunIf>, 6> run_if_names{
+  {
+    {"all-succeeded", proto::ALL_SUCCEEDED},
+    {"none-failed", proto::NONE_FAILED},
+    {"any-succeeded", proto::ANY_SUCCEEDED},
+    {"any-failed", proto::ANY_FAILED},
+    {"all-ended", proto::ALL_ENDED},
+    {"always", proto::ALWAYS},
+  }};
 
 /// Reads a number, a text, or a list.
 toml_reader::key_reader split(toml_reader& in, proto::FlowJob& job) {
@@ -41,12 +42,12 @@ toml_reader::key_reader split(toml_reader& in, proto::FlowJob& job) {
   };
 }
 
-toml_reader::key_readers job_keys(toml_reader& in, proto::FlowJob& job) {
+toml_reader::key_readers job_key_readers(toml_reader& in, proto::FlowJob& job) {
   auto& task = *job.mutable_task();
   return {
     {"after", in.texts([&](auto x) { job.add_after(x); })},
-    {"run_if",
-     in.word<proto::RunIf>(rules, "rule", [&](auto x) { job.set_run_if(x); })},
+    {"run_if", in.word<proto::RunIf>(run_if_names, "rule",
+                                     [&](auto x) { job.set_run_if(x); })},
     {"when", in.texts([&](auto x) { job.add_when(x); })},
     {"split", split(in, job)},
     {"split_files",
@@ -91,7 +92,7 @@ void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
   auto keys = task.keys();
   if (runs_flow)
     keep_flow_options(in, keys);
-  std::ranges::move(job_keys(in, job), std::back_inserter(keys));
+  std::ranges::move(job_key_readers(in, job), std::back_inserter(keys));
   in.each(x, path, keys);
   task.finish(path);
   if (auto* y = find_key(x, "split_files"); y && !task.is_command())

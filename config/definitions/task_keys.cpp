@@ -15,8 +15,9 @@ namespace coppice {
 
 namespace {
 
-toml_reader::key_reader option_key(toml_reader& in, const task_option& option,
-                                   proto::TaskSpec& to) {
+toml_reader::key_reader option_key_reader(toml_reader& in,
+                                          const task_option& option,
+                                          proto::TaskSpec& to) {
   return [&in, &option, &to](const std::string& key, const toml_value& x) {
     auto assign = [&](const std::string& text) {
       if (auto okay = option.assign(to, text); !okay)
@@ -53,8 +54,8 @@ void task_reader::read_defaults(const toml_value& defaults) {
   for (auto& option : task_option_table())
     keys.emplace_back(
       option.key,
-      option_key(in_, option,
-                 option.is_for_commands && !is_command() ? unused : out_));
+      option_key_reader(
+        in_, option, option.is_for_commands && !is_command() ? unused : out_));
   in_.each(defaults, "defaults", keys);
   // A job's `image` replaces a default `setup`, and its `setup` replaces a
   // default `image`.
@@ -70,16 +71,16 @@ void task_reader::read_defaults(const toml_value& defaults) {
 }
 
 toml_reader::key_readers task_reader::keys() {
-  auto out = work_keys();
+  auto out = work_key_readers();
   for (auto& option : task_option_table())
     out.emplace_back(option.key,
                      option.is_for_commands && !is_command()
                        ? in_.ignore("only a command or a script has it")
-                       : option_key(in_, option, out_));
+                       : option_key_reader(in_, option, out_));
   return out;
 }
 
-toml_reader::key_readers task_reader::work_keys() {
+toml_reader::key_readers task_reader::work_key_readers() {
   auto set_script = [this](auto& text) {
     out_.set_kind("exec");
     out_.mutable_exec()->set_script(text);

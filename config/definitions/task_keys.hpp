@@ -32,7 +32,7 @@ public:
   bool is_command() const;
 
 private:
-  toml_reader::key_readers work_keys();
+  toml_reader::key_readers work_key_readers();
 
   void read_command(const std::string& key, const toml_value& x);
 

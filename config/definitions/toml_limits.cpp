@@ -53,7 +53,8 @@ public:
     }
   }
 
-  std::optional<std::string> excess(const toml_limits& limits) const {
+  std::optional<std::string>
+  describe_exceeded_limit(const toml_limits& limits) const {
     if (std::max(open_.size(), key_parts_) > limits.depth)
       return "is nested more than " + std::to_string(limits.depth)
              + " levels deep";
@@ -93,7 +94,7 @@ std::optional<toml_excess> find_toml_excess(std::string_view text,
   for (size_t at = 0; at < text.size();
        at += toml_token_size(text.substr(at))) {
     meter.add(text[at]);
-    if (auto what = meter.excess(limits))
+    if (auto what = meter.describe_exceeded_limit(limits))
       return toml_excess{at, *what};
   }
   return std::nullopt;

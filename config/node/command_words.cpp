@@ -68,7 +68,7 @@ public:
       if (auto* x = quote_at_front(rest_); !x)
         take_unquoted();
       else if (auto found = read_quoted(rest_, *x, shell_escapes))
-        take(found->text, found->size);
+        append_to_word(found->text, found->size);
       else
         return refuse_value(text_, "has a " + std::string{x->open}
                                      + " that is not closed");
@@ -95,15 +95,15 @@ private:
       note("\n");
     out_.words.emplace_back();
     if (rest_.starts_with("~/"))
-      take(home_folder(), 1);
+      append_to_word(home_folder(), 1);
   }
 
   void take_unquoted() {
     if (rest_[0] == '\\' && rest_.size() > 1)
-      return take(rest_.substr(1, 1), 2);
+      return append_to_word(rest_.substr(1, 1), 2);
     note(operator_at_front());
     auto size = std::max<size_t>(placeholder_at_front(rest_), 1);
-    take(rest_.substr(0, size), size);
+    append_to_word(rest_.substr(0, size), size);
   }
 
   std::string_view operator_at_front() const {
@@ -124,7 +124,7 @@ private:
       out_.shell_operator = shell_operator;
   }
 
-  void take(std::string_view text, size_t source_size) {
+  void append_to_word(std::string_view text, size_t source_size) {
     out_.words.back() += text;
     rest_.remove_prefix(source_size);
   }

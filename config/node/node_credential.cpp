@@ -77,6 +77,7 @@ tls::host_list hosts_of(const node_config& x) {
   return {all.begin(), all.end()};
 }
 
+/// Checks that a credential of *holder* fits this node's id and role.
 result<> check_holder(const node_config& x, const proto::Identity& holder) {
   auto is_manager = x.node.roles.manager;
   if (holder.name() == x.node.id && is_node(holder)

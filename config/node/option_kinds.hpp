@@ -41,6 +41,7 @@ option make(heading x, const char* value_name, std::string allowed, Field field,
   return {x.key, value_name, x.brief, std::move(allowed), false, assign, show};
 }
 
+/// Declares a config option that holds a duration.
 template <class Field>
 option duration(heading x, duration_range allowed, Field field) {
   auto text
@@ -51,6 +52,7 @@ option duration(heading x, duration_range allowed, Field field) {
     format_duration);
 }
 
+/// Declares a config option that holds a size in bytes.
 template <class Field>
 option size(heading x, size_range allowed, Field field) {
   auto text = show_size(allowed.least) + " to " + show_size(allowed.most);
@@ -60,6 +62,7 @@ option size(heading x, size_range allowed, Field field) {
     show_size);
 }
 
+/// Declares a config option that holds a whole number.
 template <class Field>
 option count(heading x, count_range allowed, Field field) {
   auto text
@@ -70,6 +73,7 @@ option count(heading x, count_range allowed, Field field) {
     [](uint64_t value) { return std::to_string(value); });
 }
 
+/// Declares a boolean config option.
 template <class Field>
 option yes_or_no(heading x, Field field) {
   return make(x, "YES|NO", "", field, parse_bool,
@@ -86,6 +90,7 @@ option folder_option(heading x, Field field) {
     [](const std::filesystem::path& value) { return value.string(); });
 }
 
+/// Declares a config option that holds a file name, or `none`.
 template <class Field>
 option file_or_none(heading x, Field field) {
   return make(

@@ -22,7 +22,7 @@ namespace {
 
 constexpr auto reset_marker_folder = "damaged.next";
 
-constexpr std::string_view aside_prefix = "damaged-";
+constexpr std::string_view damaged_folder_prefix = "damaged-";
 
 std::vector<std::string> entries_of(const fs::path& dir) {
   std::vector<std::string> out;
@@ -88,8 +88,9 @@ result<> set_replicas_aside(const fs::path& dir, uint64_t number) {
   for (auto& folder : {order, dir})
     if (auto synced = sync_folder(folder); !synced)
       return synced;
-  fs::rename(order, dir / (std::string{aside_prefix} + std::to_string(number)),
-             err);
+  fs::rename(
+    order, dir / (std::string{damaged_folder_prefix} + std::to_string(number)),
+    err);
   if (err)
     return file_refusal(order, "cannot be renamed", err.value());
   return sync_folder(dir);
@@ -98,7 +99,7 @@ result<> set_replicas_aside(const fs::path& dir, uint64_t number) {
 std::optional<std::set<std::string>> groups_set_aside(const fs::path& dir) {
   std::optional<std::set<std::string>> out;
   for (auto& name : entries_of(dir)) {
-    if (!name.starts_with(aside_prefix))
+    if (!name.starts_with(damaged_folder_prefix))
       continue;
     auto& all = out ? *out : out.emplace();
     all.merge(read_replica_records(dir / name).groups);
@@ -109,7 +110,7 @@ std::optional<std::set<std::string>> groups_set_aside(const fs::path& dir) {
 void discard_set_aside(const fs::path& dir) {
   std::error_code ignored;
   for (auto& name : entries_of(dir))
-    if (name.starts_with(aside_prefix))
+    if (name.starts_with(damaged_folder_prefix))
       fs::remove_all(dir / name, ignored);
 }
 

@@ -20,6 +20,7 @@ namespace coppice {
 /// Name of the folder with the records, within a data folder.
 inline constexpr const char* records_folder_name = "replicas";
 
+/// What a manager has recorded on disk about its replicas.
 struct replica_records {
   /// The manager's member number; absent if there are no records.
   std::optional<uint64_t> member;

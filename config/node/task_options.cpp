@@ -39,7 +39,7 @@ result<> set_text(std::string* to, option_value text) {
   return ok();
 }
 
-result<> set_span(google::protobuf::Duration* to, option_value text) {
+result<> set_duration_value(google::protobuf::Duration* to, option_value text) {
   return set_parsed(parse_duration(text, {{}, max_stated_duration}),
                     [&](auto x) { *to = to_proto(x); });
 }
@@ -51,7 +51,7 @@ result<uint32_t> parse_up_to_1000(option_value text) {
   return static_cast<uint32_t>(count.value());
 }
 
-result<double> parse_growth(option_value text) {
+result<double> parse_growth_factor(option_value text) {
   char* end = nullptr;
   auto growth = std::strtod(text.c_str(), &end);
   if (*end != '\0' || !(growth >= 1 && growth <= 100))
@@ -184,13 +184,13 @@ std::vector<task_option> retry_options() {
      "pause before the second attempt (default 1s); doubles for each further "
      "one, with jitter",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_retry()->mutable_backoff(), x);
+       return set_duration_value(to.mutable_retry()->mutable_backoff(), x);
      }},
     {"max_backoff", "TIME",
      "longest pause between attempts (default 1m, or the backoff if that is "
      "longer)",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_retry()->mutable_max_backoff(), x);
+       return set_duration_value(to.mutable_retry()->mutable_max_backoff(), x);
      }},
     {"final_errors", "CODE",
      "error after which no attempt follows, e.g. exit_2, signal_9 or stalled; "
@@ -204,22 +204,24 @@ std::vector<task_option> retry_options() {
      "time limit from the first start to the end, over all attempts; 0s is "
      "none",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_timeouts()->mutable_total(), x);
+       return set_duration_value(to.mutable_timeouts()->mutable_total(), x);
      }},
     {"stall_timeout", "TIME",
      "stop an attempt after this long without progress; 0s is none",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_timeouts()->mutable_stall(), x);
+       return set_duration_value(to.mutable_timeouts()->mutable_stall(), x);
      }},
     {"keep", "TIME",
      "keep the task and its outputs this long after its end, if that is longer "
      "than history.keep, e.g. 90d",
-     [](spec& to, option_value x) { return set_span(to.mutable_keep(), x); }},
+     [](spec& to, option_value x) {
+       return set_duration_value(to.mutable_keep(), x);
+     }},
     {"no_answer", "TIME",
      "give an attempt up when its node is silent this long, or for "
      "lease.duration if that is longer, whatever work is at stake",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_timeouts()->mutable_no_answer(), x);
+       return set_duration_value(to.mutable_timeouts()->mutable_no_answer(), x);
      }},
   };
 }
@@ -330,7 +332,7 @@ std::vector<task_option> command_options() {
      "time between copies of those (default 10m, or more for large files); "
      "0s: only when it is stopped",
      [](spec& to, option_value x) {
-       return set_span(files_in(to).mutable_resume_every(), x);
+       return set_duration_value(files_in(to).mutable_resume_every(), x);
      }},
     {"continue_on", "CODE",
      "exit code that means: I have saved, start me again; it uses up no "
@@ -340,7 +342,7 @@ std::vector<task_option> command_options() {
      "time limit for the running time of one attempt; an attempt that saved "
      "something new is continued",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_timeouts()->mutable_attempt(), x);
+       return set_duration_value(to.mutable_timeouts()->mutable_attempt(), x);
      }},
     {"warn_signal", "NAME",
      "signal that its first process gets before that limit, e.g. USR1",
@@ -351,7 +353,8 @@ std::vector<task_option> command_options() {
      }},
     {"warn_before", "TIME", "time from that signal to the limit (default 1m)",
      [](spec& to, option_value x) {
-       return set_span(to.mutable_timeouts()->mutable_warn_before(), x);
+       return set_duration_value(to.mutable_timeouts()->mutable_warn_before(),
+                                 x);
      }},
     {"stop_signal", "NAME",
      "signal that tells it to stop, e.g. INT or USR1 (default TERM)",
@@ -407,7 +410,7 @@ std::vector<task_option> command_options() {
      "after an attempt that ran out of memory, give the next one X times as "
      "much",
      [](spec& to, option_value x) {
-       return set_parsed(parse_growth(x),
+       return set_parsed(parse_growth_factor(x),
                          [&](auto n) { limits_in(to).set_memory_growth(n); });
      }},
     {"memory_max", "SIZE",

@@ -56,7 +56,7 @@ public:
   result<allocation> plan() {
     using self = allocation_planner;
     for (auto step :
-         {&self::count_tasks, &self::size_memory, &self::choose_nodes,
+         {&self::count_tasks, &self::compute_memory, &self::choose_nodes,
           &self::choose_partition, &self::choose_features, &self::check_size})
       if (auto okay = (this->*step)(); !okay)
         return okay.error();
@@ -90,7 +90,7 @@ private:
     return ok();
   }
 
-  result<> size_memory() {
+  result<> compute_memory() {
     auto given = 0;
     for (auto [name, count] : {std::pair{"mem", 1u},
                                {"mem-per-cpu", out_.slots},

@@ -33,7 +33,7 @@ const option_table& common_options() {
   return out;
 }
 
-option_table extend_common(const option_table& own) {
+option_table with_common_options(const option_table& own) {
   auto& x = common_options();
   return {own.supported + ' ' + x.supported,
           own.without_effect + ' ' + x.without_effect,
@@ -106,7 +106,7 @@ void add_layer(parsed_options& to, const parsed_options& x) {
 } // namespace
 
 const option_table& sbatch_options() {
-  static const auto out = extend_common(
+  static const auto out = with_common_options(
     {"array|a= no-requeue parsable requeue test-only wait|W wrap=",
      "batch= get-user-env? ignore-pbs kill-on-invalid-dep= wait-all-nodes=",
      "export-file="});
@@ -114,13 +114,13 @@ const option_table& sbatch_options() {
 }
 
 const option_table& srun_options() {
-  static const auto out
-    = extend_common({"exact jobid= kill-on-bad-exit|K? label|l mpi= overlap "
-                     "preserve-env|E unbuffered|u whole",
-                     "accel-bind= cpu-bind|cpu_bind= disable-status|X "
-                     "relative|r= resv-ports? slurmd-debug= wait|W=",
-                     "bcast? epilog= het-group= immediate|I? multi-prog "
-                     "prolog= pty task-epilog= task-prolog= test-only x11?"});
+  static const auto out = with_common_options(
+    {"exact jobid= kill-on-bad-exit|K? label|l mpi= overlap "
+     "preserve-env|E unbuffered|u whole",
+     "accel-bind= cpu-bind|cpu_bind= disable-status|X "
+     "relative|r= resv-ports? slurmd-debug= wait|W=",
+     "bcast? epilog= het-group= immediate|I? multi-prog "
+     "prolog= pty task-epilog= task-prolog= test-only x11?"});
   return out;
 }
 

@@ -33,6 +33,7 @@ const variables& short_states() {
   return out;
 }
 
+/// Returns whether the command of the attempt was started.
 bool has_run(const proto::Attempt& x) {
   return x.reason() != proto::REFUSED_BY_NODE
          && x.reason() != proto::NEVER_STARTED;
@@ -60,7 +61,7 @@ std::string state_of(const proto::Task& x) {
   }
 }
 
-std::string reason_of(const proto::Task& x, const std::string& state) {
+std::string slurm_reason_of(const proto::Task& x, const std::string& state) {
   static const variables after_end{{"FAILED", "NonZeroExitCode"},
                                    {"TIMEOUT", "TimeLimit"},
                                    {"NODE_FAIL", "NodeDown"},
@@ -240,7 +241,7 @@ job_record describe(const proto::Task& x, const task_id& array,
                            : is_by_owner
                              ? "CANCELLED by " + value_in(env, uid_variable)
                              : "CANCELLED"},
-       {"reason", reason_of(x, out.state)},
+       {"reason", slurm_reason_of(x, out.state)},
        {"exitcode", exit_code_of(x, out.state)},
        {"dependency", describe_dependencies(x)},
        {"restarts",

@@ -22,20 +22,20 @@ constexpr auto allocation_options
     "mem mem-per-cpu mem-per-gpu mincpus nice ntasks-per-gpu partition signal "
     "wckey";
 
-std::string device_variable(const variables& job) {
+std::string gpu_variable_name(const variables& job) {
   return value_in(job, "ROCR_VISIBLE_DEVICES").empty() ? "CUDA_VISIBLE_DEVICES"
                                                        : "ROCR_VISIBLE_DEVICES";
 }
 
-uint32_t count_in(const variables& job, std::string_view name,
-                  uint32_t fallback) {
+uint32_t count_in_variable(const variables& job, std::string_view name,
+                           uint32_t fallback) {
   return static_cast<uint32_t>(
     parse_number(value_in(job, name), 1'000'000).value_or(fallback));
 }
 
 result<> plan_gpus(parsed_options options, const variables& job,
                    step_plan& out) {
-  out.job_gpus = split_list(value_in(job, device_variable(job)));
+  out.job_gpus = split_list(value_in(job, gpu_variable_name(job)));
   auto asks = options.has("gres") || options.has("gpus")
               || options.has("gpus-per-node") || options.has("gpus-per-task");
   if (auto inherited = value_in(job, "SLURM_GPUS_PER_TASK");
@@ -74,14 +74,14 @@ result<> check_step(const parsed_options& options, const variables& job,
 result<step_plan> plan_step(const parsed_options& options,
                             const variables& job) {
   step_plan out;
-  out.job_cpus = count_in(job, "SLURM_CPUS_ON_NODE", 1);
+  out.job_cpus = count_in_variable(job, "SLURM_CPUS_ON_NODE", 1);
   // A step inside a step would wait for its own processors.
   out.overlaps = options.has("overlap") || job.contains("SLURM_STEP_ID");
-  auto tasks = tasks_option(options, count_in(job, "SLURM_NTASKS", 1));
+  auto tasks = tasks_option(options, count_in_variable(job, "SLURM_NTASKS", 1));
   if (!tasks)
     return tasks.error();
   out.tasks = std::max(tasks.value(), 1u);
-  auto inherited = count_in(job, "SLURM_CPUS_PER_TASK", 1);
+  auto inherited = count_in_variable(job, "SLURM_CPUS_PER_TASK", 1);
   auto each = count_option(options, "cpus-per-task",
                            uint64_t{inherited} * out.tasks <= out.job_cpus
                              ? std::max(inherited, 1u)
@@ -137,7 +137,7 @@ variables task_environment(const parsed_options& options, const variables& job,
     if (plan.gpus_per_task == 0 || i / plan.gpus_per_task == task)
       devices.push_back(plan.job_gpus.at(gpus[i]));
   if (!gpus.empty() || lower_case(options.text("gres")) == "none") {
-    out[device_variable(job)] = join_list(devices);
+    out[gpu_variable_name(job)] = join_list(devices);
     out.erase("HIP_VISIBLE_DEVICES");
   }
   return out;

@@ -45,7 +45,7 @@ cut_digits(std::string_view text) {
   return {text.substr(0, end), text.substr(end)};
 }
 
-std::optional<int64_t> parse_offset(std::string_view text) {
+std::optional<int64_t> parse_time_offset(std::string_view text) {
   constexpr std::pair<std::string_view, int64_t> units[] = {{"seconds", 1},
                                                             {"minutes", 60},
                                                             {"hours", 3'600},
@@ -60,8 +60,9 @@ std::optional<int64_t> parse_offset(std::string_view text) {
   return std::nullopt;
 }
 
-std::optional<int64_t> parse_with(const std::string& text, const char* format,
-                                  int64_t now, int more_days) {
+std::optional<int64_t> parse_time_with_format(const std::string& text,
+                                              const char* format, int64_t now,
+                                              int more_days) {
   const time_t time = now;
   std::tm date{};
   localtime_r(&time, &date);
@@ -232,20 +233,23 @@ std::optional<int64_t> parse_date(std::string_view text, int64_t now,
   auto word = lower_case(text);
   if (word.starts_with("now")) {
     auto offset = word == "now" ? std::optional<int64_t>{0}
-                                : parse_offset(word.substr(3));
+                                : parse_time_offset(word.substr(3));
     return offset ? std::optional{now + *offset} : std::nullopt;
   }
   if (word == "today" || word == "tomorrow")
-    return parse_with("", "", now, word == "today" ? 0 : 1);
+    return parse_time_with_format("", "", now, word == "today" ? 0 : 1);
   word = value_in(named, word, word);
   for (auto* format : {"%H:%M", "%H:%M:%S", "%I:%M %p", "%I%p"})
-    if (auto time = parse_with(word, format, now, 0))
-      return is_ahead && *time < now ? parse_with(word, format, now, 1) : time;
+    if (auto time = parse_time_with_format(word, format, now, 0))
+      return is_ahead && *time < now
+               ? parse_time_with_format(word, format, now, 1)
+               : time;
   for (auto* format :
        {"%Y-%m-%d", "%Y-%m-%dt%H:%M", "%Y-%m-%dt%H:%M:%S", "%m/%d", "%m/%d/%y",
         "%m/%d-%H:%M", "%m/%d/%y-%H:%M", "%m/%d/%y-%H:%M:%S", "%m%d", "%m%d%y"})
-    if (auto time
-        = word.size() > 3 ? parse_with(word, format, now, 0) : std::nullopt)
+    if (auto time = word.size() > 3
+                      ? parse_time_with_format(word, format, now, 0)
+                      : std::nullopt)
       return time;
   return std::nullopt;
 }
