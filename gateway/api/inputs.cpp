@@ -45,11 +45,11 @@ public:
     for (auto& id : x.store_files().missing())
       answer_.add_missing(id.substr(id.empty() ? 0 : 1));
     requests_.pop_back();
-    return requests_.empty() ? on_last(x.store_files()) : step{};
+    return requests_.empty() ? on_last_reply(x.store_files()) : step{};
   }
 
 protected:
-  virtual step on_last(const proto::StoreFilesReply&) {
+  virtual step on_last_reply(const proto::StoreFilesReply&) {
     return {json(answer_), {}, true};
   }
 
@@ -89,11 +89,11 @@ private:
     return {out.begin(), out.end()};
   }
 
-  step on_last(const proto::StoreFilesReply& x) override {
+  step on_last_reply(const proto::StoreFilesReply& x) override {
     if (auto okay = check_size(files_, x.max_tree_bytes()); !okay)
       return {http::problem(okay.error()), {}, true};
     if (only_checks_ || answer_.missing_size() > 0 || !answer_.tree().empty())
-      return store_stream::on_last(x);
+      return store_stream::on_last_reply(x);
     auto pages = encode_tree(files_);
     if (!pages)
       return {http::problem(pages.error()), {}, true};
@@ -104,6 +104,7 @@ private:
 
   manifest files_;
 
+  /// Whether to only report missing chunks, without storing the file list.
   bool only_checks_;
 };
 

@@ -59,14 +59,14 @@ public:
     if (is_due)
       silence_ = {};
     if (uses_gzip_)
-      pack(out, is_due);
+      compress_step(out, is_due);
     else if (is_due)
-      fill(out);
+      add_keep_alive_text(out);
     return out;
   }
 
 private:
-  void pack(step& out, bool is_due) {
+  void compress_step(step& out, bool is_due) {
     if (out.head)
       out.head->headers.emplace_back("Content-Encoding", "gzip");
     if (is_due || out.head)
@@ -75,11 +75,11 @@ private:
       out.part += gzip_.finish();
   }
 
-  void fill(step& out) {
+  void add_keep_alive_text(step& out) {
     if (out.part.empty() && !out.ends)
       out.part
-        = std::string{is_in_line_ ? "\n" : ""} + "[coppice: no new output]\n";
-    is_in_line_ = !out.part.ends_with('\n');
+        = std::string{is_mid_line_ ? "\n" : ""} + "[coppice: no new output]\n";
+    is_mid_line_ = !out.part.ends_with('\n');
   }
 
   stream_ptr text_;
@@ -88,7 +88,7 @@ private:
   /// Sum of the waits since the last part.
   std::chrono::milliseconds silence_{0};
   bool is_endless_ = false;
-  bool is_in_line_ = false;
+  bool is_mid_line_ = false;
 };
 
 } // namespace

@@ -10,6 +10,7 @@ namespace coppice::api {
 
 namespace {
 
+/// Builds the cluster request for the route that lists products.
 result<proto::Request> ask_products(const call&) {
   proto::Request request;
   request.mutable_products()->set_with_held(true);
@@ -20,6 +21,7 @@ http::response answer_products(const call&, const proto::Reply& x) {
   return json(x.products());
 }
 
+/// Builds the cluster request for the route that shows one product.
 result<proto::Request> ask_product(const call& x) {
   proto::Request request;
   request.mutable_products()->add_names(x.path.at("product"));
@@ -34,6 +36,7 @@ http::response answer_product(const call& x, const proto::Reply& reply) {
     {ec::not_found, "there is no product '" + x.path.at("product") + "'"});
 }
 
+/// Builds the cluster request for the route that reports usage.
 result<proto::Request> ask_usage(const call& x) {
   auto since = parse_duration(x.parameter("since").value_or("30d"));
   if (!since)

@@ -16,12 +16,12 @@ namespace coppice::api {
 
 namespace {
 
-constexpr std::chrono::seconds longest_wait{60};
+constexpr std::chrono::seconds max_long_poll{60};
 
 result<std::chrono::milliseconds> read_wait(const call& x) {
   auto text = x.parameter("wait");
   auto wait = text ? parse_duration(*text) : std::chrono::milliseconds{0};
-  if (!wait || wait.value() > longest_wait)
+  if (!wait || wait.value() > max_long_poll)
     return error{ec::invalid_argument,
                  "'wait' must be a time up to 60s, such as 10s"};
   return wait;
@@ -51,17 +51,17 @@ protected:
     ends_ = clock::now() + max_wait_;
   }
 
-  static step whole(http::response x) {
+  static step final_step(http::response x) {
     return {std::move(x), {}, true};
   }
 
-  static bool shows_end(const proto::GetReply& x) {
+  static bool has_task_ended(const proto::GetReply& x) {
     return x.items_size() == 1 && has_ended(x.items(0).task().state());
   }
 
-  bool is_over(const proto::GetReply& x) const {
+  bool is_wait_over(const proto::GetReply& x) const {
     // A task that has left the history does not come back.
-    return shows_end(x) || (x.items_size() == 1 && !x.items(0).has_task())
+    return has_task_ended(x) || (x.items_size() == 1 && !x.items(0).has_task())
            || time_left().count() <= 0;
   }
 
@@ -82,7 +82,7 @@ private:
   clock::time_point ends_;
 };
 
-class submission : public task_poll {
+class submit_and_poll : public task_poll {
 public:
   using task_poll::task_poll;
 
@@ -93,10 +93,10 @@ public:
 private:
   step on_accepted(const proto::Reply& x) {
     if (x.has_error())
-      return whole(refused(x.error()));
+      return final_step(refused(x.error()));
     accepted_ = answer_submit(call_, x);
     if (max_wait_.count() == 0 || accepted_.status >= 300)
-      return whole(std::move(accepted_));
+      return final_step(std::move(accepted_));
     restart_wait();
     request_.mutable_get()->add_ids(x.submit().items(0).id());
     request_.mutable_get()->set_full(true);
@@ -104,17 +104,17 @@ private:
   }
 
   step on_task(const proto::GetReply& x) {
-    if (shows_end(x))
+    if (has_task_ended(x))
       accepted_.body = json(x.items(0).task()).body;
-    return is_over(x) ? whole(std::move(accepted_)) : step{};
+    return is_wait_over(x) ? final_step(std::move(accepted_)) : step{};
   }
 
   http::response accepted_;
 };
 
-class task_reading : public task_poll {
+class get_and_poll : public task_poll {
 public:
-  task_reading(const call& x, proto::Request request, ms max_wait,
+  get_and_poll(const call& x, proto::Request request, ms max_wait,
                decltype(question::answer) answer)
     : task_poll(x, std::move(request), max_wait),
       answer_(answer) {
@@ -123,8 +123,8 @@ public:
 
   step on_reply(const proto::Reply& x) override {
     if (x.has_error())
-      return whole(refused(x.error()));
-    return is_over(x.get()) ? whole(answer_(call_, x)) : step{};
+      return final_step(refused(x.error()));
+    return is_wait_over(x.get()) ? final_step(answer_(call_, x)) : step{};
   }
 
 private:
@@ -138,8 +138,8 @@ result<stream_ptr> submit_and_wait(const call& x,
   auto wait = request ? read_wait(x) : request.error();
   if (!wait)
     return wait.error();
-  return stream_ptr{
-    std::make_unique<submission>(x, std::move(request.value()), wait.value())};
+  return stream_ptr{std::make_unique<submit_and_poll>(
+    x, std::move(request.value()), wait.value())};
 }
 
 result<stream_ptr> read_and_wait(const call& x, result<proto::Request> request,
@@ -150,7 +150,7 @@ result<stream_ptr> read_and_wait(const call& x, result<proto::Request> request,
   if (request.value().stale() && wait.value().count() > 0)
     return error{ec::invalid_argument,
                  "'wait' needs a leader, so it cannot be used with 'stale'"};
-  return stream_ptr{std::make_unique<task_reading>(
+  return stream_ptr{std::make_unique<get_and_poll>(
     x, std::move(request.value()), wait.value(), answer)};
 }
 

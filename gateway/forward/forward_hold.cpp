@@ -13,7 +13,7 @@ namespace coppice::forward {
 
 namespace {
 
-http::response too_many(const std::string& name) {
+http::response too_many_waiting_response(const std::string& name) {
   return http::problem(503, "overloaded",
                        "the service '" + name
                          + "' cannot be reached at this time, and too many"
@@ -37,7 +37,7 @@ void forwarder::core::admit(const forward_call_ptr& x) {
       || !service.held.add(x->number, x->bytes(), until,
                            {route.hold_requests, route.hold_bytes})) {
     ++counts.refused;
-    x->answer(too_many(x->service));
+    x->answer(too_many_waiting_response(x->service));
     return;
   }
   x->held_until = until;

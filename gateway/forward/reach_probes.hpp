@@ -36,6 +36,7 @@ public:
   /// @returns Whether the result of `report` has changed.
   bool settle(const worker_key& node, bool is_reached, time_point now);
 
+  /// Adds the workers that the probes cannot reach to *out*.
   void report(proto::ServicesRequest& out) const;
 
 private:

@@ -38,8 +38,8 @@ service_route_ptr route_by_host(const http::request& x,
   return is_served ? route : nullptr;
 }
 
-result<service_target> whole_target(std::string_view target,
-                                    const std::string& service) {
+result<service_target> target_with_full_path(std::string_view target,
+                                             const std::string& service) {
   auto path = path_of(target);
   if (!path.starts_with('/'))
     return error{ec::invalid_argument,
@@ -94,7 +94,7 @@ std::optional<destination> find_destination(const http::request& x,
   if (x.at_second_port)
     return std::nullopt;
   if (auto route = routes ? route_by_host(x, *routes, is_api_client) : nullptr)
-    return destination{whole_target(x.target, route->name), route};
+    return destination{target_with_full_path(x.target, route->name), route};
   if (!is_service_target(x.target))
     return std::nullopt;
   destination found{parse_service_target(x.target), nullptr};

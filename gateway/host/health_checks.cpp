@@ -96,7 +96,7 @@ void health_checks::tick(time now) {
     auto& x = next[key];
     check_health(key, what, x, now);
     if (x.has_started && what.hang_timeout_ms > 0)
-      check_silence(key, what, x, now);
+      check_for_hang(key, what, x, now);
     if (x.has_started)
       read_gauges(key, what, x, now);
   }
@@ -152,9 +152,9 @@ void health_checks::on_health(const instance_key& key, entry& x,
                     [&](auto& y) { y.trouble = is_healthy ? "" : trouble; });
 }
 
-void health_checks::check_silence(const instance_key& key,
-                                  const local_service& what, entry& x,
-                                  time now) {
+void health_checks::check_for_hang(const instance_key& key,
+                                   const local_service& what, entry& x,
+                                   time now) {
   x.hang.look(now, what.answers->signs(), what.answers->is_awaited());
   services_->record(key, [&](auto& y) { y.silence = x.hang.silence(); });
   // Unlike a health check, a probe waits for a slow answer.

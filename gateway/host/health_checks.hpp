@@ -78,8 +78,8 @@ private:
   /// @param trouble Why the check failed; empty if it passed.
   void on_health(const instance_key& key, entry& x, const std::string& trouble);
 
-  void check_silence(const instance_key& key, const local_service& what,
-                     entry& x, time now);
+  void check_for_hang(const instance_key& key, const local_service& what,
+                      entry& x, time now);
 
   void read_gauges(const instance_key& key, const local_service& what, entry& x,
                    time now);

@@ -52,7 +52,7 @@ process_call::process_call(process_calls& owner, upstreams& links,
   : owner_(owner),
     links_(links),
     what_(std::move(what)),
-    may_repeat_(may_repeat),
+    may_retry_(may_repeat),
     reply_(std::move(to)),
     visit_(std::move(visit)) {
   // nop
@@ -79,7 +79,7 @@ void process_call::abort() {
   finish();
 }
 
-std::shared_ptr<relay> process_call::use_relay() {
+std::shared_ptr<relay> process_call::ensure_relay() {
   if (!relay_)
     relay_ = std::make_shared<relay>(reply_, link_, visit_ ? &*visit_ : nullptr,
                                      [this](relay_end) { finish(); });
@@ -87,7 +87,7 @@ std::shared_ptr<relay> process_call::use_relay() {
 }
 
 void process_call::on_room() {
-  use_relay()->on_room();
+  ensure_relay()->on_room();
 }
 
 void process_call::on_answer(delivered x) {
@@ -100,20 +100,20 @@ void process_call::on_answer(delivered x) {
     reply->respond(std::move(x.head));
     return;
   }
-  auto parts = use_relay();
+  auto parts = ensure_relay();
   if (x.head.endless)
     owner_.streams.insert(parts);
   parts->on_answer(std::move(x));
 }
 
 void process_call::on_part(std::string part, bool last) {
-  use_relay()->on_part(std::move(part), last);
+  ensure_relay()->on_part(std::move(part), last);
 }
 
 void process_call::on_failure(failed_delivery x) {
-  if (x.was_used && may_repeat_ && x.end != delivery_end::late) {
+  if (x.was_used && may_retry_ && x.end != delivery_end::late) {
     what_.fresh = true;
-    may_repeat_ = false;
+    may_retry_ = false;
     start();
     return;
   }

@@ -62,14 +62,14 @@ public:
   void on_failure(failed_delivery x) override;
 
 private:
-  std::shared_ptr<relay> use_relay();
+  std::shared_ptr<relay> ensure_relay();
 
   void finish();
 
   process_calls& owner_;
   upstreams& links_;
   delivery what_;
-  bool may_repeat_;
+  bool may_retry_;
   http::exchange_ptr reply_;
   std::optional<process_visit> visit_;
   upstream_ptr link_;

@@ -10,10 +10,11 @@ namespace coppice::forward {
 
 namespace {
 
-class query_listener : public delivery_listener {
+class process_response_collector : public delivery_listener {
 public:
-  query_listener(process_question x, std::shared_ptr<answer_meter> meter,
-                 std::function<void(process_response)> done)
+  process_response_collector(process_question x,
+                             std::shared_ptr<answer_meter> meter,
+                             std::function<void(process_response)> done)
     : question_(std::move(x)),
       meter_(std::move(meter)),
       done_(std::move(done)) {
@@ -76,7 +77,8 @@ void query_process(upstreams& links, const local_service& what,
                    const process_question& x,
                    std::function<void(process_response)> done) {
   auto address = "127.0.0.1:" + std::to_string(what.port);
-  auto to = std::make_shared<query_listener>(x, what.answers, std::move(done));
+  auto to = std::make_shared<process_response_collector>(x, what.answers,
+                                                         std::move(done));
   if (x.request.empty()) {
     to->link = links.knock(address, x.patience, to);
     return;

@@ -16,6 +16,8 @@
 
 namespace coppice::forward {
 
+/// An HTTP request that the node sends to a local service process, such as a
+/// health check.
 struct process_question {
   /// Method and path, such as "GET /health"; empty to test only the TCP
   /// connection.

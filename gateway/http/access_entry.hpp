@@ -51,6 +51,7 @@ struct access_entry {
   std::string service;
   /// The Idempotency-Key that the service gets.
   std::string id;
+  /// How many times the gateway has sent the request to an instance.
   uint32_t deliveries = 0;
   /// The instance and node of the last delivery.
   uint32_t instance = 0;

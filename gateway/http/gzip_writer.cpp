@@ -31,7 +31,7 @@ void append_stored_block(std::string& out, std::string_view text,
 } // namespace
 
 std::string gzip_writer::begin() {
-  return std::string{std::exchange(has_begun_, true) ? "" : gzip_head};
+  return std::string{std::exchange(has_written_header_, true) ? "" : gzip_head};
 }
 
 std::string gzip_writer::write(std::string_view text) {

@@ -24,12 +24,13 @@ public:
   std::string finish();
 
 private:
+  /// Returns the gzip header on the first call, and nothing afterwards.
   std::string begin();
 
   boost::crc_32_type checksum_;
   /// Size of the text modulo 2^32, for the gzip trailer.
   uint32_t size_ = 0;
-  bool has_begun_ = false;
+  bool has_written_header_ = false;
 };
 
 } // namespace coppice::http

@@ -35,7 +35,7 @@ public:
   /// Writes the lines, and removes from *text* what was written.
   /// @returns errno, or 0.
   int append(std::string_view& text) {
-    if (!is_current() && !reopen())
+    if (!is_open_file_at_path() && !reopen())
       return errno;
     // Terminate a partial line left by a full disk, so that it does not corrupt
     // the next line.
@@ -49,7 +49,7 @@ public:
   }
 
 private:
-  bool is_current() const {
+  bool is_open_file_at_path() const {
     struct stat named {};
     struct stat opened {};
     return fd_ && ::stat(name_.c_str(), &named) == 0
@@ -121,10 +121,10 @@ struct access_log::writer {
     auto failure = file.append(lines);
     dropped += static_cast<uint64_t>(std::ranges::count(lines, '\n'));
     auto now = std::chrono::steady_clock::now();
-    if ((failure == 0 && dropped == reported) || now < next_warning)
+    if ((failure == 0 && dropped == reported_drops) || now < next_warning)
       return;
     next_warning = now + warning_interval;
-    reported = dropped;
+    reported_drops = dropped;
     if (failure != 0)
       log::warn("cannot write the access log {}: {}; requests are served, but "
                 "not logged",
@@ -132,7 +132,7 @@ struct access_log::writer {
     else
       log::warn("the access log {} lacks {} lines: its disk was too slow, or "
                 "failed",
-                file.name().string(), reported);
+                file.name().string(), reported_drops);
   }
 
   const access_log_limits limits;
@@ -146,7 +146,7 @@ struct access_log::writer {
 
   // Used by the thread only.
   rotated_file file;
-  uint64_t reported = 0;
+  uint64_t reported_drops = 0;
   std::chrono::steady_clock::time_point next_warning{};
 };
 

@@ -18,6 +18,7 @@ namespace coppice::api {
 
 namespace {
 
+/// Formats *x* as the value of a Prometheus sample.
 std::string sample_of(bool x) {
   return x ? "1" : "0";
 }
@@ -56,7 +57,7 @@ void add_gauges(metrics_page& out, const std::vector<T>& xs, const char* name,
 
 // -- groups -------------------------------------------------------------------
 
-void add_groups(metrics_page& out, const proto::ShardsReply& x) {
+void add_replication_groups(metrics_page& out, const proto::ShardsReply& x) {
   auto label = [](auto& y) { return metric_label("group", y.group()); };
   out.family("coppice_group_has_leader", "gauge",
              "1 if the manager that was asked knows a leader of the group.");
@@ -154,8 +155,8 @@ size_t add_fleets(metrics_page& out, const proto::NodesReply& all,
   return left_out;
 }
 
-size_t add_needs(metrics_page& out, const proto::CountsReply& all,
-                 size_t max_count) {
+size_t add_waiting_demand(metrics_page& out, const proto::CountsReply& all,
+                          size_t max_count) {
   std::vector<labelled<proto::Need>> xs;
   for (auto& x : all.needs())
     xs.push_back({metric_label("kind", x.kind()) + ','
@@ -180,6 +181,7 @@ size_t add_needs(metrics_page& out, const proto::CountsReply& all,
 struct product_series {
   std::string labels;
   uint64_t waiting = 0;
+  /// Whether more tasks are waiting than `waiting` counts.
   bool more_wait = false;
   uint64_t running = 0;
   uint64_t failed_lately = 0;
@@ -428,14 +430,14 @@ std::string render_cluster(const cluster_metric_data& x, size_t max_count) {
              sample_of(x.is_complete()));
   std::map<std::string, size_t> left_out;
   if (x.groups)
-    add_groups(out, *x.groups);
+    add_replication_groups(out, *x.groups);
   if (x.nodes) {
     left_out["nodes"] = add_nodes(out, *x.nodes, max_count);
     left_out["fleets"] = add_fleets(out, *x.nodes, max_count);
   }
   if (x.counts) {
     left_out["products"] = add_tasks(out, *x.counts, max_count);
-    left_out["labels"] = add_needs(out, *x.counts, max_count);
+    left_out["labels"] = add_waiting_demand(out, *x.counts, max_count);
   }
   if (x.triggers)
     left_out["triggers"] = add_triggers(out, *x.triggers, max_count);

@@ -29,7 +29,7 @@ void cluster_reading::take(proto::Reply reply) {
   switch (reply.kind_case()) {
     case proto::Reply::kShards:
       numbers_.groups = reply.shards();
-      return ask_leaders(reply.shards());
+      return queue_leader_queries(reply.shards());
     case proto::Reply::kNodes:
       numbers_.nodes = std::move(*reply.mutable_nodes());
       return;
@@ -37,7 +37,7 @@ void cluster_reading::take(proto::Reply reply) {
       numbers_.counts = std::move(*reply.mutable_counts());
       return;
     case proto::Reply::kTriggers:
-      return take_triggers(*reply.mutable_triggers());
+      return on_triggers_page(*reply.mutable_triggers());
     case proto::Reply::kServices:
       numbers_.services = std::move(*reply.mutable_services());
       return;
@@ -55,7 +55,7 @@ void cluster_reading::take(proto::Reply reply) {
   }
 }
 
-void cluster_reading::ask_leaders(const proto::ShardsReply& x) {
+void cluster_reading::queue_leader_queries(const proto::ShardsReply& x) {
   // A query to a group without a leader would only time out.
   auto is_led = [](auto& group) { return !group.leader().empty(); };
   auto cluster = std::ranges::find(x.shards(), std::string{cluster_group},
@@ -78,7 +78,7 @@ void cluster_reading::ask_leaders(const proto::ShardsReply& x) {
     next_.emplace_back().mutable_read_files();
 }
 
-void cluster_reading::take_triggers(proto::TriggersReply& page) {
+void cluster_reading::on_triggers_page(proto::TriggersReply& page) {
   for (auto& x : *page.mutable_triggers())
     *triggers_.add_triggers() = std::move(x);
   triggers_.set_next(page.next());

@@ -54,9 +54,9 @@ public:
   }
 
 private:
-  void ask_leaders(const proto::ShardsReply& x);
+  void queue_leader_queries(const proto::ShardsReply& x);
 
-  void take_triggers(proto::TriggersReply& page);
+  void on_triggers_page(proto::TriggersReply& page);
 
   cluster_metric_data numbers_;
 

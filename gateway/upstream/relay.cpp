@@ -80,7 +80,7 @@ void relay::on_part(std::string part, bool last) {
   else if (part.empty())
     link_->next();
   else
-    pass_on(std::move(part));
+    send_to_client(std::move(part));
 }
 
 void relay::trim_frames(std::string& part) {
@@ -101,7 +101,7 @@ void relay::trim_frames(std::string& part) {
     part += restart_frame;
 }
 
-void relay::pass_on(std::string part) {
+void relay::send_to_client(std::string part) {
   // `send` may find the client disconnected and end this relay.
   auto client = client_;
   client->send(std::move(part), [self = shared_from_this()](bool sent) {

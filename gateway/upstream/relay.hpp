@@ -91,7 +91,7 @@ private:
   /// Cuts *part* to what the client of a WebSocket still gets.
   void trim_frames(std::string& part);
 
-  void pass_on(std::string part);
+  void send_to_client(std::string part);
 
   void end(relay_end why, std::string last_part = {});
 

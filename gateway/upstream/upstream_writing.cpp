@@ -21,12 +21,12 @@ using asio::ip::tcp;
 
 namespace {
 
-struct split_address {
+struct host_and_port {
   std::string host;
   std::string port;
 };
 
-split_address split(const std::string& x) {
+host_and_port split_host_and_port(const std::string& x) {
   auto colon = x.rfind(':');
   if (colon == std::string::npos)
     return {x, {}};
@@ -36,7 +36,7 @@ split_address split(const std::string& x) {
   return {host, x.substr(colon + 1)};
 }
 
-std::optional<tcp::endpoint> as_endpoint(const split_address& x) {
+std::optional<tcp::endpoint> as_endpoint(const host_and_port& x) {
   boost::system::error_code code;
   auto host = asio::ip::make_address(x.host, code);
   uint16_t port = 0;
@@ -55,7 +55,7 @@ void upstream_link::connect() {
   phase_ = phase::connecting;
   deadline_ = std::chrono::steady_clock::now()
               + std::min(core_->limits.connect, what_.patience);
-  auto where = split(address_);
+  auto where = split_host_and_port(address_);
   if (auto endpoint = as_endpoint(where)) {
     connect_to(*endpoint);
     return;

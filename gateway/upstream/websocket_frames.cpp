@@ -39,7 +39,7 @@ void websocket_frames::follow(std::string_view bytes) {
 
 size_t websocket_frames::step(std::string_view bytes) {
   size_t used = 0;
-  while (!has_head()) {
+  while (!has_complete_header()) {
     if (used == bytes.size())
       return used;
     head_[head_size_++] = static_cast<uint8_t>(bytes[used++]);
@@ -55,7 +55,7 @@ size_t websocket_frames::step(std::string_view bytes) {
   return used + n;
 }
 
-bool websocket_frames::has_head() const noexcept {
+bool websocket_frames::has_complete_header() const noexcept {
   size_t mask_bytes = (head_[1] & mask_bit) != 0 ? 4 : 0;
   return head_size_ >= 2
          && head_size_ == 2 + length_bytes(head_[1]) + mask_bytes;

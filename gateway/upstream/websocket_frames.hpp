@@ -39,9 +39,9 @@ private:
   /// Consumes *bytes* up to the end of one frame, and returns how many it used.
   size_t step(std::string_view bytes);
 
-  bool has_head() const noexcept;
+  bool has_complete_header() const noexcept;
 
-  /// @pre `has_head()`
+  /// @pre `has_complete_header()`
   uint64_t payload_size() const noexcept;
 
   /// The head of the current frame, as far as it has arrived.
