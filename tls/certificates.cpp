@@ -23,7 +23,7 @@ constexpr int64_t backdating_ms = 3'600'000;
 
 constexpr int64_t authority_life_ms = int64_t{3'653} * 86'400'000;
 
-bool is_address(const std::string& x) {
+bool is_ip_address(const std::string& x) {
   in6_addr unused{};
   return ::inet_pton(AF_INET, x.c_str(), &unused) == 1
          || ::inet_pton(AF_INET6, x.c_str(), &unused) == 1;
@@ -85,7 +85,7 @@ extension_list extensions_of_authority() {
           {NID_key_usage, "critical,keyCertSign"}};
 }
 
-bool add_other_names(const certificate& to, const terms& x) {
+bool add_subject_alt_names(const certificate& to, const terms& x) {
   auto names = owned<GENERAL_NAMES_free>(GENERAL_NAMES_new());
   auto add = [&](int type, const std::string& text) {
     auto* name
@@ -93,7 +93,7 @@ bool add_other_names(const certificate& to, const terms& x) {
     return name && sk_GENERAL_NAME_push(names.get(), name) > 0;
   };
   for (auto& host : x.hosts)
-    if (!add(is_address(host) ? GEN_IPADD : GEN_DNS, host))
+    if (!add(is_ip_address(host) ? GEN_IPADD : GEN_DNS, host))
       return false;
   return add(GEN_URI, to_uri(x.holder))
          && X509_add1_ext_i2d(to.get(), NID_subject_alt_name, names.get(), 0, 0)
@@ -116,7 +116,7 @@ result<> check_terms(const terms& x) {
 
 bool is_host(const std::string& x) {
   return is_name(x, 253, "._-:")
-         && (is_address(x) || (is_name(x, 253) && x.front() != '.'));
+         && (is_ip_address(x) || (is_name(x, 253) && x.front() != '.'));
 }
 
 authority make_authority(uint32_t generation, int64_t now) {
@@ -142,7 +142,7 @@ result<certificate> issue(const authority& by, const terms& x) {
   auto out = blank_certificate(x.public_key, x.now, x.now + x.validity.count());
   set_common_name(out, x.holder.name());
   auto* uses = is_node(x.holder) ? "serverAuth,clientAuth" : "clientAuth";
-  if (add_other_names(out, x)
+  if (add_subject_alt_names(out, x)
       && seal(out, by,
               {{NID_basic_constraints, "critical,CA:FALSE"},
                {NID_key_usage, "critical,digitalSignature"},
@@ -195,7 +195,7 @@ proto::CredentialRow row_of(const certificate& x) {
 }
 
 bool has_host(const certificate& x, const std::string& host) {
-  return (is_address(host)
+  return (is_ip_address(host)
             ? X509_check_ip_asc(x.get(), host.c_str(), 0)
             : X509_check_host(x.get(), host.data(), host.size(),
                               X509_CHECK_FLAG_NEVER_CHECK_SUBJECT, nullptr))

@@ -53,7 +53,7 @@ int choose_protocol(SSL*, const unsigned char** out, unsigned char* size,
   return SSL_TLSEXT_ERR_ALERT_FATAL;
 }
 
-int choose_site(SSL* link, int*, void* sites) {
+int choose_site_by_sni(SSL* link, int*, void* sites) {
   auto& all = *static_cast<const std::vector<site>*>(sites);
   auto* host = SSL_get_servername(link, TLSEXT_NAMETYPE_host_name);
   const site* found = nullptr;
@@ -116,7 +116,7 @@ void choose_by_host(const std::vector<site>& xs) {
   all->front().settings = nullptr;
   SSL_CTX_set_ex_data(first, slot, all);
   SSL_CTX_callback_ctrl(first, SSL_CTRL_SET_TLSEXT_SERVERNAME_CB,
-                        reinterpret_cast<void (*)()>(choose_site));
+                        reinterpret_cast<void (*)()>(choose_site_by_sni));
   SSL_CTX_set_tlsext_servername_arg(first, all);
 }
 

@@ -43,6 +43,7 @@ result<> receive_bytes(session& from, std::string& to, deadline end) {
   return ok();
 }
 
+/// Checks that the peer of *x* is a manager that can accept *invitation*.
 result<> check_issuer(const session& x, const proto::Invitation& invitation) {
   auto shown = x.shown();
   if (shown.size() != 2 || pin_of(shown[1]) != invitation.authority()

@@ -19,7 +19,7 @@ namespace {
 constexpr std::chrono::milliseconds max_fleet_invitation_life
   = std::chrono::days{3'650};
 
-std::string seal_of(const credential& by, proto::Invitation x) {
+std::string invitation_hmac(const credential& by, proto::Invitation x) {
   x.clear_secret();
   auto text = x.SerializeAsString();
   auto secret = digest("coppice fleet\n" + private_pem(by.issuer_secret));
@@ -31,8 +31,8 @@ std::string seal_of(const credential& by, proto::Invitation x) {
   return {seal.begin(), seal.begin() + size};
 }
 
-bool is_sealed_by(const credential& by, const proto::Invitation& x) {
-  auto seal = seal_of(by, x);
+bool has_valid_hmac(const credential& by, const proto::Invitation& x) {
+  auto seal = invitation_hmac(by, x);
   return !seal.empty() && seal.size() == x.secret().size()
          && CRYPTO_memcmp(seal.data(), x.secret().data(), seal.size()) == 0;
 }
@@ -55,7 +55,7 @@ invite_fleet(const credential& by, const proto::InviteRequest& x,
   out.set_expires_ms(now + x.for_ms());
   out.set_cluster(x.cluster());
   *out.mutable_managers() = x.managers();
-  out.set_secret(seal_of(by, out));
+  out.set_secret(invitation_hmac(by, out));
   return out;
 }
 
@@ -63,7 +63,7 @@ result<std::string> admit_to_fleet(const credential& by,
                                    const proto::JoinRequest& x,
                                    const proto::TrustRow& trust, dates when) {
   proto::Invitation shown;
-  if (!shown.ParseFromString(x.invitation()) || !is_sealed_by(by, shown))
+  if (!shown.ParseFromString(x.invitation()) || !has_valid_hmac(by, shown))
     return error{ec::conflict, "the invitation is not of this cluster"};
   auto holder = shown.holder();
   holder.set_kind(proto::Identity::WORKER);

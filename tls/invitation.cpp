@@ -15,10 +15,10 @@ namespace coppice::tls {
 
 namespace {
 
-constexpr std::string_view word_prefix = "invite_";
-constexpr size_t longest_word = 4'000;
-constexpr size_t word_check_bytes = 4;
-constexpr size_t pin_bytes = 20;
+constexpr std::string_view invitation_prefix = "invite_";
+constexpr size_t max_invitation_chars = 4'000;
+constexpr size_t invitation_checksum_bytes = 4;
+constexpr size_t ca_fingerprint_bytes = 20;
 constexpr size_t invitation_secret_bytes = 16;
 
 error refuse_invitation(const std::string& why) {
@@ -29,26 +29,28 @@ error refuse_invitation(const std::string& why) {
 
 std::string encode_invitation(const proto::Invitation& x) {
   auto bytes = x.SerializeAsString();
-  return std::string{word_prefix}
-         + to_base64url(digest(bytes).substr(0, word_check_bytes) + bytes);
+  return std::string{invitation_prefix}
+         + to_base64url(digest(bytes).substr(0, invitation_checksum_bytes)
+                        + bytes);
 }
 
 result<proto::Invitation> parse_invitation(std::string_view text) {
-  std::string word{text.substr(0, 2 * longest_word)};
+  std::string word{text.substr(0, 2 * max_invitation_chars)};
   std::erase_if(word, [](char c) {
     return std::string_view{" \t\r\n'\""}.find(c) != std::string_view::npos;
   });
-  if (!word.starts_with(word_prefix))
+  if (!word.starts_with(invitation_prefix))
     return error{ec::invalid_argument,
                  "that is not an invitation: 'coppice tls invite' prints a "
                  "word that begins with 'invite_'"};
-  auto letters = word.substr(word_prefix.size());
-  auto bytes
-    = is_name(letters, longest_word, "-_") ? from_base64url(letters) : "";
-  auto check = bytes.substr(0, word_check_bytes);
-  bytes.erase(0, word_check_bytes);
+  auto letters = word.substr(invitation_prefix.size());
+  auto bytes = is_name(letters, max_invitation_chars, "-_")
+                 ? from_base64url(letters)
+                 : "";
+  auto check = bytes.substr(0, invitation_checksum_bytes);
+  bytes.erase(0, invitation_checksum_bytes);
   proto::Invitation x;
-  if (check != digest(bytes).substr(0, word_check_bytes)
+  if (check != digest(bytes).substr(0, invitation_checksum_bytes)
       || !x.ParseFromString(bytes) || !check_identity(x.holder())
       || !check_holder_name(x.issuer()))
     return error{ec::invalid_argument,
@@ -58,7 +60,7 @@ result<proto::Invitation> parse_invitation(std::string_view text) {
 
 std::string pin_of(const certificate& x) {
   auto of = key_of(x);
-  return of ? digest(public_pem(of)).substr(0, pin_bytes) : "none";
+  return of ? digest(public_pem(of)).substr(0, ca_fingerprint_bytes) : "none";
 }
 
 result<proto::Invitation>

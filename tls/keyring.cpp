@@ -19,7 +19,7 @@ namespace {
 
 constexpr std::string_view revocations_file_name = "revoked";
 
-constexpr size_t most_complaints = 30;
+constexpr size_t max_distinct_warnings = 30;
 
 /// Returns why a peer that has shown a valid certificate is not trusted.
 std::optional<std::string> distrust(const keyring::contents& x,
@@ -158,7 +158,7 @@ void complain(const std::string& line) {
     said.clear();
     forgets = clock::now() + std::chrono::minutes{1};
   }
-  if (said.size() < most_complaints && said.insert(line).second)
+  if (said.size() < max_distinct_warnings && said.insert(line).second)
     log::warn("{}", line);
 }
 

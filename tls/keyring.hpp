@@ -37,6 +37,7 @@ public:
 
   std::shared_ptr<const contents> get() const;
 
+  /// Returns whether connections without TLS are accepted, too.
   bool takes_plain() const noexcept {
     return takes_plain_;
   }
@@ -66,6 +67,7 @@ public:
   result<> revoke(const proto::TrustRow& x);
 
 private:
+  /// An open connection whose peer has been authenticated.
   struct admitted {
     int fd;
     proto::Identity peer;
@@ -74,6 +76,8 @@ private:
 
   keyring(std::filesystem::path dir, bool takes_plain);
 
+  /// Switches to *own* and *trust*, and disconnects peers that are not trusted
+  /// any more.
   result<> use(credential own, proto::TrustRow trust);
 
   std::filesystem::path dir_;

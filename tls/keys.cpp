@@ -32,7 +32,7 @@ unsigned char* writable_bytes_of(std::string& x) {
 }
 
 template <class F>
-std::string written_by(F write) {
+std::string capture_bio_output(F write) {
   auto out = owned<BIO_free>(BIO_new(BIO_s_mem()));
   insist(out && write(out.get()) == 1);
   char* data = nullptr;
@@ -131,15 +131,17 @@ key key_of(const certificate& x) {
 }
 
 std::string to_pem(const certificate& x) {
-  return written_by([&](BIO* to) { return PEM_write_bio_X509(to, x.get()); });
+  return capture_bio_output(
+    [&](BIO* to) { return PEM_write_bio_X509(to, x.get()); });
 }
 
 std::string public_pem(const key& x) {
-  return written_by([&](BIO* to) { return PEM_write_bio_PUBKEY(to, x.get()); });
+  return capture_bio_output(
+    [&](BIO* to) { return PEM_write_bio_PUBKEY(to, x.get()); });
 }
 
 std::string private_pem(const key& x, const std::string& password) {
-  return written_by([&](BIO* to) {
+  return capture_bio_output([&](BIO* to) {
     return PEM_write_bio_PKCS8PrivateKey(
       to, x.get(), password.empty() ? nullptr : EVP_aes_256_cbc(),
       password.data(), static_cast<int>(password.size()), nullptr, nullptr);

@@ -29,14 +29,14 @@ struct lobby::guest {
   /// When the connection is closed unless it has authenticated.
   deadline leaves;
   stage at = stage::silent;
-  short awaits = POLLIN;
+  short poll_events = POLLIN;
   frame_reader input{};
 
   /// Records whether the connection waits to read or to write, and logs a
   /// failure.
   /// @returns Whether the connection stays in the lobby.
   bool waits(progress x) {
-    awaits = x == progress::wants_write ? POLLOUT : POLLIN;
+    poll_events = x == progress::wants_write ? POLLOUT : POLLIN;
     if (x == progress::failed && line.io.failure().code != ec::unreachable)
       return refuse(line.io.failure().message);
     return x == progress::wants_read || x == progress::wants_write;
@@ -72,7 +72,7 @@ unique_fd take_connection(int listener, sockaddr_storage* from = nullptr) {
   return fd;
 }
 
-std::string host_in(const sockaddr_storage& x) {
+std::string numeric_host_of(const sockaddr_storage& x) {
   char host[NI_MAXHOST] = {};
   ::getnameinfo(reinterpret_cast<const sockaddr*>(&x), sizeof(x), host,
                 sizeof(host), nullptr, 0, NI_NUMERICHOST);
@@ -119,7 +119,7 @@ void lobby::run() {
   ::pthread_setname_np(::pthread_self(), "lobby");
   for (std::vector<pollfd> fds;; fds.clear()) {
     for (auto& x : guests_)
-      fds.push_back({x.line.socket.get(), x.awaits, 0});
+      fds.push_back({x.line.socket.get(), x.poll_events, 0});
     for (auto& x : options_.local)
       fds.push_back({x.get(), POLLIN, 0});
     fds.push_back({options_.port.get(), POLLIN, 0});
@@ -150,10 +150,10 @@ void lobby::accept_guests() {
     auto fd = take_connection(options_.port.get(), &from);
     if (!fd)
       return;
-    make_room();
+    evict_guest_if_full();
     session plain{fd.get()};
     guests_.push_back({{std::move(fd), std::move(plain)},
-                       host_in(from),
+                       numeric_host_of(from),
                        deadline::clock::now() + options_.patience});
   }
 }
@@ -173,7 +173,7 @@ void lobby::accept_local(int listener) {
     options_.on_client({std::move(fd), std::move(plain)}, user.value());
 }
 
-void lobby::make_room() {
+void lobby::evict_guest_if_full() {
   if (guests_.size() < options_.max_unauthenticated)
     return;
   std::map<std::string_view, size_t> counts;
@@ -187,14 +187,14 @@ void lobby::make_room() {
 
 bool lobby::serve(guest& x) {
   if (x.at == guest::stage::silent)
-    return listen_to(x);
+    return detect_protocol(x);
   if (x.at == guest::stage::joining)
     return read_join(x);
   auto state = x.line.io.do_handshake();
   return state == progress::done ? admit(x) : x.waits(state);
 }
 
-bool lobby::listen_to(guest& x) {
+bool lobby::detect_protocol(guest& x) {
   auto fd = x.line.socket.get();
   char first = 0;
   // Port probes disconnect without sending anything, which is not worth a

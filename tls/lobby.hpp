@@ -55,6 +55,7 @@ public:
   lobby& operator=(const lobby&) = delete;
 
 private:
+  /// A connection that has not been authenticated yet.
   struct guest;
 
   explicit lobby(lobby_options x);
@@ -65,13 +66,13 @@ private:
 
   void accept_local(int listener);
 
-  void make_room();
+  void evict_guest_if_full();
 
   // Each of these returns whether the connection stays in the lobby.
 
   bool serve(guest& x);
 
-  bool listen_to(guest& x);
+  bool detect_protocol(guest& x);
 
   bool admit(guest& x);
 

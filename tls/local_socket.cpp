@@ -36,7 +36,8 @@ unique_fd open_local_socket(const std::string& name, F attach) {
   return {};
 }
 
-std::string socket_for(const std::string& host, const std::string& port) {
+std::string abstract_socket_name(const std::string& host,
+                                 const std::string& port) {
   return "@coppice-" + host + '-' + port;
 }
 
@@ -70,7 +71,7 @@ std::string socket_beside(int listener) {
   ::getsockname(listener, own, &size);
   ::getnameinfo(own, size, host, sizeof(host), port, sizeof(port),
                 NI_NUMERICHOST | NI_NUMERICSERV);
-  return socket_for(host, port);
+  return abstract_socket_name(host, port);
 }
 
 result<unique_fd> listen_locally(const std::string& name) {
@@ -91,7 +92,7 @@ result<unique_fd> dial_beside(const std::string& host, uint16_t port) {
     places.insert("0.0.0.0");
   std::vector<unique_fd> found;
   for (auto& place : places) {
-    auto fd = dial_locally(socket_for(place, std::to_string(port)));
+    auto fd = dial_locally(abstract_socket_name(place, std::to_string(port)));
     // A socket with a full backlog counts, or a flood would hide the real one.
     if (fd || errno == EAGAIN)
       found.push_back(std::move(fd));

@@ -26,7 +26,7 @@ std::string password_from(const credential& x) {
   return hash.finish();
 }
 
-certificate only_certificate(const std::string& text) {
+certificate parse_single_certificate(const std::string& text) {
   auto found = read_certificates(text);
   return found.size() == 1 ? found.front() : nullptr;
 }
@@ -102,7 +102,7 @@ result<credential> renewal::finish(const std::string& granted) const {
 result<std::string> answer_renewal(const credential& by,
                                    const proto::RenewRequest& x,
                                    const proto::TrustRow& trust, dates when) {
-  auto last = only_certificate(x.certificate());
+  auto last = parse_single_certificate(x.certificate());
   if (!last
       || !(is_signed_by(last, by.issuer)
            || (by.former && is_signed_by(last, by.former)))
@@ -135,7 +135,7 @@ proto::Succession make_succession(const credential& x, int64_t now) {
 }
 
 bool is_successor(const credential& x, const proto::Succession& next) {
-  auto bridge = only_certificate(next.bridge());
+  auto bridge = parse_single_certificate(next.bridge());
   return bridge && is_signed_by(bridge, x.issuer);
 }
 
@@ -143,9 +143,9 @@ result<credential> take_over(const credential& x, const proto::Succession& next,
                              const host_list& hosts, dates when) {
   auto secrets = read_private_keys(next.sealed_key(), password_from(x));
   credential out;
-  out.issuer = only_certificate(next.certificate());
+  out.issuer = parse_single_certificate(next.certificate());
   out.former = x.issuer;
-  out.bridge = only_certificate(next.bridge());
+  out.bridge = parse_single_certificate(next.bridge());
   if (secrets.size() != 1 || !out.issuer
       || !is_same_key(secrets[0], key_of(out.issuer))
       || !is_same_key(secrets[0], key_of(out.bridge)))

@@ -82,7 +82,17 @@ std::optional<credential> without_former(const credential& x,
                                          const proto::Succession& last);
 
 /// What a node must do next about its credential.
-enum class upkeep : uint8_t { none, drop_former, take_over, renew_here, ask };
+enum class upkeep : uint8_t {
+  none,
+  /// Stop trusting the CA that was replaced.
+  drop_former,
+  /// Switch to the new CA, as a node that holds a CA key.
+  take_over,
+  /// Renew with the node's own CA key.
+  renew_here,
+  /// Request a new credential from a manager.
+  ask
+};
 
 /// @param last The latest CA replacement that the cluster has announced.
 upkeep next_upkeep(const credential& x, const proto::Succession& last,

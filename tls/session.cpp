@@ -30,7 +30,7 @@ namespace {
 /// change the key by itself. Each write is one record.
 constexpr uint64_t records_per_key = uint64_t{1} << 23;
 
-bool must_wait(ssize_t n) {
+bool should_retry_io(ssize_t n) {
   return n < 0 && (errno == EAGAIN || errno == EINTR);
 }
 
@@ -38,25 +38,25 @@ session::state& state_of(BIO* x) {
   return *static_cast<session::state*>(BIO_get_data(x));
 }
 
-int send_quietly(BIO* to, const char* data, int size) {
+int bio_send(BIO* to, const char* data, int size) {
   BIO_clear_retry_flags(to);
   auto n
     = ::send(state_of(to).fd, data, static_cast<size_t>(size), MSG_NOSIGNAL);
-  if (must_wait(n))
+  if (should_retry_io(n))
     BIO_set_retry_write(to);
   return static_cast<int>(n);
 }
 
-int receive_quietly(BIO* from, char* data, int size) {
+int bio_receive(BIO* from, char* data, int size) {
   BIO_clear_retry_flags(from);
   auto n = ::recv(state_of(from).fd, data, static_cast<size_t>(size), 0);
-  if (must_wait(n))
+  if (should_retry_io(n))
     BIO_set_retry_read(from);
   state_of(from).has_ended = n == 0;
   return static_cast<int>(n);
 }
 
-long control_socket(BIO* x, int command, long, void*) {
+long bio_control(BIO* x, int command, long, void*) {
   return command == BIO_CTRL_FLUSH
              || (command == BIO_CTRL_EOF && state_of(x).has_ended)
            ? 1
@@ -69,9 +69,9 @@ BIO_METHOD* quiet_socket() {
   static auto* method = [] {
     auto* x
       = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "socket");
-    BIO_meth_set_write(x, send_quietly);
-    BIO_meth_set_read(x, receive_quietly);
-    BIO_meth_set_ctrl(x, control_socket);
+    BIO_meth_set_write(x, bio_send);
+    BIO_meth_set_read(x, bio_receive);
+    BIO_meth_set_ctrl(x, bio_control);
     return x;
   }();
   return method;
@@ -91,7 +91,7 @@ int note_refusal(int is_valid, X509_STORE_CTX* check) {
 
 progress outcome_of_call(ssize_t count, progress waiting, size_t& n) {
   n = count > 0 ? static_cast<size_t>(count) : 0;
-  if (must_wait(count))
+  if (should_retry_io(count))
     return waiting;
   return count > 0 ? progress::done
                    : (count == 0 ? progress::closed : progress::failed);

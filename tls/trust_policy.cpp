@@ -59,6 +59,7 @@ result<trust_change> plan_revocation(const trust_view& view,
   return out;
 }
 
+/// Plans the start or the end of a CA rotation.
 result<trust_change> plan_succession(const trust_view& view,
                                      const proto::TrustRequest& x) {
   auto refuse = [](std::string why) {
