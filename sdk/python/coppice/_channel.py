@@ -16,6 +16,8 @@ from ._values import checked_result, to_text
 
 
 class Channel(Protocol):
+    """How a running task reports progress and its result, and saves and loads its checkpoint."""
+
     def progress(self, percent: float, message: str) -> None: ...
 
     def result(self, value: object) -> None: ...
@@ -41,6 +43,8 @@ def open_pipe() -> int:
 
 
 class CommandChannel:
+    """The Channel of a program that runs as the command of a task."""
+
     def __init__(self) -> None:
         self.pipe = open_pipe()
         self.lock = threading.RLock()

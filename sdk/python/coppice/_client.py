@@ -106,6 +106,7 @@ class Client:
             query["before"] = page[0]["number"]
 
     def _once(self, path: str, body: Json, key: str | None) -> Json:
+        """Posts a request with an idempotency key, so that it takes effect only once."""
         key = key or uuid.uuid4().hex
         if key != key.strip() or not key.isprintable():
             raise ValueError(f"the key {key!r} has a control character, or a blank at one end")

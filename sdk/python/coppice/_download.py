@@ -17,6 +17,8 @@ from ._values import Json
 
 
 class Output(NamedTuple):
+    """One entry of a task's outputs that can be downloaded."""
+
     path: PurePosixPath
     #: The id of the piece or job that produced the file, and the file's entry in its listing.
     task: str

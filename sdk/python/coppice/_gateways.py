@@ -29,8 +29,11 @@ from ._profile import profile_for, task_profile
 from ._values import AnyPath, Json, to_json
 
 CONNECT_SECONDS = 3.0
+#: The timeout of one request to one gateway.
 ANSWER_SECONDS = 20.0
+#: The default seconds to keep retrying, until a gateway has answered for the first time.
 FIRST_PATIENCE = 4.0
+#: The default seconds to keep retrying after that first answer.
 USUAL_PATIENCE = 60.0
 TRANSIENT_STATUSES = {408, 429, 502, 503, 504}
 #: A proxy that finds a request too large will do so again.
@@ -39,6 +42,7 @@ TOO_LARGE_STATUSES = {413, 414, 431}
 # The tokens of the Gateways pickled by this process and its parents, by a hash that does not reveal the token.
 TOKENS: dict[str, str] = {}
 
+#: The idle connections, by process id and gateway URL.
 Idle = dict[tuple[int, str], list[http.client.HTTPConnection]]
 
 
@@ -62,6 +66,7 @@ def read_urls(given: str | Sequence[str]) -> list[str]:
 
 
 def read_trust(ca: AnyPath | None, credential: str | None) -> ssl.SSLContext:
+    """Returns a TLS context that trusts `ca`, or else the system's CAs and those in the credential file."""
     try:
         trust = ssl.create_default_context(cafile=ca)
         if credential and not ca:
@@ -170,6 +175,7 @@ class Gateways:
             pause = min(2 * pause, 1)
 
     def gives_up(self, spent: float, within: float | None, tried: int) -> bool:
+        """Returns whether to stop retrying after `spent` seconds and `tried` tries."""
         if within is not None and spent >= within:
             return True
         default = USUAL_PATIENCE if self.was_answered else FIRST_PATIENCE
@@ -190,6 +196,7 @@ class Gateways:
         return connection
 
     def exchange(self, path: str, body: bytes | None, headers: Json, sink: IO[bytes], url: str, timeout: float) -> None:
+        """Sends one request to the gateway at `url`, and writes the response body to `sink`."""
         idle, parts = self.idle.setdefault((os.getpid(), url), []), urllib.parse.urlsplit(url)
         sink.seek(0)
         sink.truncate()

@@ -8,14 +8,18 @@ import re
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
+#: The POSIX character classes, such as [:digit:], as the contents of a regex set.
 CLASSES = {"alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": " \t", "cntrl": "\0-\x1f\x7f", "digit": "0-9",
            "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~", "space": " \t-\r", "upper": "A-Z",
            "xdigit": "0-9A-Fa-f"}
+#: Matches one element of a glob pattern: a set in brackets, stars, or one character.
 ATOM = re.compile(r"\[([!^]?)(?!(?<=\[)[!^])(\]?(?:\[:[a-z]+:\]|\\.|[^\]\\])*)\]|\*+|\\.|.", re.S)
 MAX_IGNORE_FILE_BYTES = 1 << 20
 
 
 class Rule(NamedTuple):
+    """One pattern of an ignore file, in the syntax of .gitignore."""
+
     #: Matches a path that is decoded as Latin-1 and begins with a slash.
     pattern: re.Pattern[str]
     is_exception: bool
@@ -23,6 +27,7 @@ class Rule(NamedTuple):
 
 
 def translate_member(x: re.Match[str]) -> str:
+    """Returns the regex for one class, range or character of a set in brackets."""
     name, first, last = x.groups()
     if name:
         return CLASSES.get(name, "\0")
@@ -30,6 +35,7 @@ def translate_member(x: re.Match[str]) -> str:
 
 
 def translate(atom: re.Match[str]) -> str:
+    """Returns the regex for one element of a glob pattern."""
     text, before, after = atom[0], atom.string[:atom.start()], atom.string[atom.end():]
     if atom[2]:
         members = re.sub(r"\[:([a-z]+):\]|(\\?.)(?:-(\\?.))?", translate_member, atom[2])

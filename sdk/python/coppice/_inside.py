@@ -25,6 +25,7 @@ class Attempt:
 
     @functools.cached_property
     def memory(self) -> Memory | None:
+        """Returns the keeper of this attempt's checkpoint, or None outside a task."""
         return Memory(self.channel) if self.channel else None
 
 
@@ -32,12 +33,14 @@ attempt: Attempt | None = None
 
 
 def enter(channel: Channel | None) -> Attempt:
+    """Begins a new attempt that reports through `channel`, and makes it the current one."""
     global attempt
     attempt = Attempt(channel)
     return attempt
 
 
 def current() -> Attempt:
+    """Returns the attempt that this process runs, and creates it on first use."""
     return attempt or enter(CommandChannel() if os.environ.get("COPPICE_PROGRESS_FD") else None)
 
 

@@ -25,8 +25,11 @@ from ._values import one_line, to_exact_json, to_json
 T = TypeVar("T")
 
 MAGIC = b"coppice-python 1\n"
+#: The minimum interval between saves of the checkpoint.
 SAVE_SECONDS = 1.0
+#: The minimum interval between progress reports of a tracked loop.
 REPORT_SECONDS = 0.1
+#: How long a checkpoint may wait for the end of a loop item before the user is warned.
 HOLD_SECONDS = 60.0
 
 
@@ -81,6 +84,7 @@ class Memory:
             self.stage(state)
 
     def stage(self, state: bytes) -> None:
+        """Holds back a checkpoint until the current item of the tracked loop is done."""
         if not self.staged:
             self.first_staged_at = time.monotonic()
         elif time.monotonic() >= self.first_staged_at + HOLD_SECONDS:
@@ -88,6 +92,7 @@ class Memory:
         self.staged = state
 
     def commit(self, state: bytes) -> None:
+        """Makes `state` and the current loop positions the next checkpoint to save."""
         # One statement without a call, so that no signal handler can run between the assignments.
         self.loops, self.state, self.is_saved = self.loops | self.reached, state, False
 
@@ -97,6 +102,7 @@ class Memory:
             self.channel.save(MAGIC + to_json(self.loops).encode() + b"\n" + self.state)
 
     def skip_done(self, items: Iterator[object], name: str) -> tuple[int, int]:
+        """Consumes the items that an earlier attempt finished, and returns their count and checksum."""
         if name in self.reached:
             # Neither a position nor a state that counts on it is safe to resume from.
             self.channel.save(MAGIC + b"{}\n")
@@ -110,6 +116,7 @@ class Memory:
         return self.reached.setdefault(name, (done, checksum))
 
     def track(self, items: Iterable[T], name: str, total: int | None) -> Iterator[T]:
+        """Yields the items that no earlier attempt finished, and records the loop's position."""
         if self.staged is not None:  # An inner loop is part of the outer one's item.
             yield from items
             return

@@ -28,6 +28,8 @@ RETRY_ON = {"failure": "RETRY_ON_FAILURE", "loss": "RETRY_ON_LOSS", "never": "RE
 
 
 class KindOptions(TypedDict, total=False):
+    """The keyword options that a worker can set as defaults for a task kind."""
+
     timeout: Time | None
     stall_timeout: Time | None
     attempts: int | None
@@ -37,6 +39,8 @@ class KindOptions(TypedDict, total=False):
 
 
 class TaskOptions(KindOptions, total=False):
+    """The keyword options of any task."""
+
     product: str | None
     name: str | None
     key: str | None
@@ -59,6 +63,8 @@ class TaskOptions(KindOptions, total=False):
 
 
 class CommandOptions(TaskOptions, total=False):
+    """The keyword options of a task that runs a command."""
+
     input: AnyPath | Iterable[AnyPath] | None
     readonly_input: AnyPath | Iterable[AnyPath] | None
     output: AnyPath | Iterable[AnyPath] | None
@@ -90,12 +96,14 @@ class CommandOptions(TaskOptions, total=False):
 
 
 def words(x: Word | Iterable[Word]) -> list[str]:
+    """Returns one value, or each of several, as a list of strings."""
     if isinstance(x, bytes):
         raise TypeError(f"{x!r} is not a string")
     return [word(x)] if isinstance(x, (str, os.PathLike, int, float)) else [word(y) for y in x]
 
 
 def count(x: int) -> int:
+    """Returns x after checking that it is at least 1."""
     if x < 1:  # The API would take 0 for the default.
         raise ValueError("must be at least 1")
     return x
@@ -115,6 +123,7 @@ def signal_name(x: str | signal.Signals) -> str:
     return x.name if isinstance(x, signal.Signals) else word(x)
 
 
+#: For each option: the path of its field in the task spec, and the function that converts its value.
 FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "timeout": ("timeouts.total", duration),
     "stall_timeout": ("timeouts.stall", duration),
@@ -177,6 +186,7 @@ def fields_of(options: Mapping[str, object], allowed: Collection[str]) -> Json:
 
 
 def given_fields(options: Mapping[str, object], allowed: Collection[str]) -> Json:
+    """Converts the options that are not None to spec fields. Raises TypeError for one that is not allowed."""
     spec: Json = {}
     for name, value in options.items():
         if name not in allowed:

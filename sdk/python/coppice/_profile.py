@@ -16,6 +16,8 @@ from ._errors import Error
 
 @dataclasses.dataclass(frozen=True)
 class Profile:
+    """The user's saved connection settings and default product."""
+
     urls: tuple[str, ...] = ()
     token: str = ""
     product: str = ""

@@ -23,6 +23,7 @@ from ._errors import Stopped
 from ._inside import enter
 from ._values import JSON_MARK, Json, checked_result, one_line, shorten, uses_json_values, to_exact_json, to_text
 
+#: A worker's functions, by task kind.
 Functions = Mapping[str, Callable[[Any], object]]
 
 MAX_CHECKPOINT = 1 << 20
@@ -64,6 +65,7 @@ class LeaseChannel:
             os.kill(os.getpid(), signal.SIGTERM)
 
     def stop(self, *_: object) -> None:
+        """Handles the stop signal: raises Stopped, or defers that while a message is being sent."""
         self.must_stop = self.is_sending  # Half a message would block the slot.
         if not self.must_stop:
             raise Stopped("the function was told to stop")
@@ -102,12 +104,14 @@ def run_function(functions: Functions, channel: LeaseChannel) -> Json:
 
 
 def end_with(parent: int) -> None:
+    """Kills this process group once the parent process has gone."""
     while os.getppid() == parent:
         time.sleep(0.5)
     os.killpg(0, signal.SIGKILL)
 
 
 def serve_slot(work: Work, line: Connection, slot: int) -> None:
+    """Is the main function of the child process that runs the tasks of a slot."""
     def leave() -> None:
         """Detaches a forked child from the slot, because the messages of several processes would interleave."""
         line.close()

@@ -20,11 +20,14 @@ from ._values import Json
 
 @dataclasses.dataclass
 class Found:
+    """An input file, folder or link, with its local path (source) and its path in the task (name)."""
+
     source: str
     name: PurePosixPath
     info: os.stat_result
 
     def entry(self) -> Json:
+        """Returns the JSON that describes this file to the API."""
         out: Json = {"path": str(self.name), "mode": self.info.st_mode & 0o777}
         if stat.S_ISDIR(self.info.st_mode):
             return out | {"kind": "FOLDER"}
@@ -34,6 +37,7 @@ class Found:
 
 
 def stays_inside(path: str) -> bool:
+    """Returns whether the path is relative and has no ".."."""
     return not path.startswith("/") and ".." not in path.split("/")
 
 
@@ -59,6 +63,7 @@ class InputFilter:
         self.of_git: set[str] = set()
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
+        """Returns whether an ignore file leaves this path out of the inputs."""
         if (is_ignored := self.own.decide(source, name, is_folder)) is not None:
             return is_ignored
         if self.obeys_git:
@@ -69,6 +74,7 @@ class InputFilter:
         return False
 
     def keeps(self, source: str, name: PurePosixPath, is_folder: bool) -> bool:
+        """Returns whether this path is neither excluded nor ignored."""
         return not is_excluded(name, self.excludes) and not self.ignores(Path(source), name, is_folder)
 
     def keeps_match(self, x: Found, pattern: str) -> bool:
@@ -78,6 +84,7 @@ class InputFilter:
                 and self.keeps(x.source, x.name, stat.S_ISDIR(x.info.st_mode)))
 
     def warn(self) -> None:
+        """Warns of inputs that .gitignore names, and of excludes that cannot match."""
         if self.of_git and not self.own.has_found:
             warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; leave them "
                           "out with gitignore=True, or say what to leave out in a .coppiceignore, which may be empty")
@@ -102,6 +109,7 @@ def sources_of(pattern: str, excludes: list[str]) -> list[Found]:
 
 
 def check_names(sources: list[Found]) -> None:
+    """Raises ValueError if different inputs would have the same name in the task's folder."""
     first: dict[PurePosixPath, Found] = {}
     for x in sources:
         if not stays_inside(x.source) and not os.path.samestat(first.setdefault(x.name, x).info, x.info):
@@ -110,6 +118,7 @@ def check_names(sources: list[Found]) -> None:
 
 
 def walk(pattern: str, sources: list[Found], sieve: InputFilter) -> Iterator[Found]:
+    """Yields the sources and everything below them that the filter keeps."""
     sources = [x for x in sources if x.source == pattern or sieve.keeps_match(x, pattern)]
     pending, roots = list(sources), {x.name for x in sources}
     while pending:

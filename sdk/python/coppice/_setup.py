@@ -8,6 +8,7 @@ import pathlib
 
 from ._values import Json
 
+#: A setup file whose first line, apart from comments, begins with one of these is for conda.
 CONDA_BEGINNINGS = ("@EXPLICIT", "channels:", "dependencies:", "name:", "version:")
 
 

@@ -21,10 +21,13 @@ log = logging.getLogger("coppice")
 
 # A stopping slot waits for its long poll to end: if it disconnected, a lease could be lost in transit.
 POLL_SECONDS = 2
+#: How long a function may take to stop before it is killed.
 GRACE_SECONDS = 5
 
 
 class Lease:
+    """A leased task while it runs: relays the runner's reports to the cluster and renews the lease."""
+
     def __init__(self, gateways: Gateways, lease: Json, runner: Runner) -> None:
         self.gateways, self.id, self.runner = gateways, lease["id"], runner
         self.third_of_lease = seconds(lease["duration"]) / 3
@@ -50,6 +53,7 @@ class Lease:
         return self.is_held or "finish" not in self.latest
 
     def report(self) -> None:
+        """Sends the pending checkpoint, or else the outcome, or else the progress."""
         end = self.latest.get("finish")
         try:
             if "checkpoint" in self.latest and not (end and end["outcome"] == "SUCCEEDED"):
@@ -71,6 +75,7 @@ class Lease:
             self.stop()
 
     def post(self, what: str) -> None:
+        """Posts the latest report of one kind, and stops the task if the reply says so."""
         # A gateway that hangs must leave time for another.
         if "stop" in self.gateways.ask(target("leases", self.id, what), self.latest[what],
                                        within=max(self.third_of_lease, 1)):
@@ -83,6 +88,8 @@ class Lease:
 
 
 class Slot:
+    """Leases tasks and runs them, one at a time."""
+
     def __init__(self, gateways: Gateways, request: Json, work: Work) -> None:
         self.gateways, self.work = gateways, work
         self.request = request | {"wait": f"{POLL_SECONDS}s"}

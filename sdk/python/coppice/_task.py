@@ -157,6 +157,7 @@ class Task:
         return spec
 
     def _outputs(self, path: AnyPath, partial: bool = False) -> list[Output]:
+        """Waits for the task, and lists its outputs under `path`. With `partial` the task need not succeed."""
         info = self.wait() if partial else self._success(None)
         found = list(find_outputs(self._gateways, info["id"], PurePosixPath(path)))
         if not found:
@@ -164,6 +165,7 @@ class Task:
         return found
 
     def _success(self, timeout: Time | None) -> Json:
+        """Waits for the task, and returns its info. Raises TaskFailed unless it succeeded."""
         info = culprit = self.wait(timeout)
         if "owner" in info and "product" not in info:  # A member gets only an outline.
             raise Error(f"task {self.id} is in another product; a member can read only the work of their products")

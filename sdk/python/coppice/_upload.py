@@ -25,6 +25,7 @@ BATCH_CHUNKS = 256
 MAX_INPUT_FILES = 30_000  # Their list must fit into one request.
 TOUCH_SECONDS = 30  # Offering the file list again this often keeps the uploaded chunks in the store.
 
+#: Where a chunk is: its file and its offset.
 Place = tuple[Found, int]
 
 
@@ -40,6 +41,7 @@ def read_chunk(x: Found, offset: int) -> bytes:
 
 
 def batches(places: list[Place]) -> Iterator[list[Place]]:
+    """Groups the chunks into batches of one request each."""
     batch, size = [], 0
     for x, offset in places:
         batch.append((x, offset))
@@ -75,6 +77,8 @@ def send_batches(gateways: Gateways, product: str, places: list[Place]) -> None:
 
 
 class Input:
+    """One input of a task while it is being uploaded."""
+
     def __init__(self, gateways: Gateways, path: str, found: Iterator[Found]) -> None:
         self.gateways, self.path = gateways, path
         self.found = list(itertools.islice(found, MAX_INPUT_FILES + 1))
@@ -85,12 +89,14 @@ class Input:
         self.places: dict[str, Place] = {}
 
     def offer(self, product: str, check: bool = False) -> Json:
+        """Posts the list of files to the cluster, and returns the reply."""
         try:
             return self.gateways.ask(target("inputs", check=check, product=product), {"files": self.files})
         except Refused as why:
             raise Refused(f"input {self.path!r}: {why}", why.code) from None
 
     def add_hashes(self) -> None:
+        """Adds the hashes of its chunks to each file's entry, and remembers where each chunk is."""
         for x, file in zip(self.found, self.files):
             for offset in range(0, file.get("size", 0), CHUNK_BYTES):
                 digest = hashlib.sha256(read_chunk(x, offset)).hexdigest()

@@ -15,10 +15,12 @@ Json = dict[str, Any]
 Time = Union[str, float, timedelta]
 Size = Union[str, int]
 AnyPath = Union[str, "os.PathLike[str]"]
+#: A value that can be an argument of a command.
 Word = Union[AnyPath, float]
 
 # Prefix of the text of a task whose argument and result are JSON. Any other text is passed as a string.
 JSON_MARK = "json:"
+#: The maximum size of a task's result, in bytes.
 MAX_RESULT = 16 << 10
 UNIT_SECONDS = {"d": 86400, "h": 3600, "m": 60, "s": 1, "ms": 0.001}
 NUMBER = r"(\d+(?:\.\d*)?|\.\d+) ?"
@@ -96,6 +98,7 @@ def uses_json_values(spec: Json) -> bool:
 
 
 def checked_result(text: str) -> str:
+    """Returns the text, or raises ValueError if it is too large for a result."""
     if len(text.encode()) > MAX_RESULT:
         raise ValueError(f"the result has {len(text.encode())} bytes, and may have 16 KiB; write it to a file, or use "
                          "coppice.Executor")

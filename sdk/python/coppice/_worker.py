@@ -37,6 +37,7 @@ MAX_WORKER_LABELS = 64
 
 
 def mark_of(function: Callable[[Any], object]) -> str:
+    """Returns a checksum of the function's source, or of its name if there is no source."""
     try:
         text = inspect.getsource(function)
     except (OSError, TypeError):
@@ -114,6 +115,7 @@ class Worker:
                 signal.signal(number, handler)
 
     def _request(self) -> Json:
+        """Returns the body of this worker's lease requests."""
         request: Json = {"kinds": list(self._functions), "labels": self._labels, "defaults": self._defaults}
         # The cluster keeps client names forever, and only workers that send the same request may share one.
         host = re.sub(r"[^A-Za-z0-9._-]", "", socket.gethostname())[:50]

@@ -16,6 +16,7 @@ class Bar:
         self.due, self.shown = time.monotonic() + 1, -1
 
     def count(self, _: object) -> None:
+        """Counts one finished call. It is the done callback of each future."""
         self.done += 1
 
     def draw(self, end: str = "") -> None:

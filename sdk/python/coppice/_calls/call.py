@@ -21,6 +21,8 @@ class RemoteTraceback(Exception):
 
 
 class Future(concurrent.futures.Future[Any]):
+    """The future of a call that runs in the cluster."""
+
     def __init__(self, is_kept: bool) -> None:
         super().__init__()
         #: The task that runs the call; None until it is submitted.
@@ -59,6 +61,7 @@ class Future(concurrent.futures.Future[Any]):
         return is_dropped
 
     def _begin(self) -> None:
+        """Marks the future as running, or notifies its waiters that it was cancelled. Acts only once."""
         if self._notified.acquire(blocking=False):
             self.set_running_or_notify_cancel()
 
@@ -85,6 +88,7 @@ class Future(concurrent.futures.Future[Any]):
 
 
 def summary_of(x: object) -> object:
+    """Returns a small stand-in for an argument, for messages: the value if it is short and plain, or its type."""
     if type(x) is tuple and len(x) < 10:
         return tuple(summary_of(y) if type(y) is not tuple else tuple for y in x)
     is_plain = isinstance(x, (int, float, os.PathLike, type(None))) or (isinstance(x, (str, bytes)) and len(x) < 300)
@@ -93,6 +97,8 @@ def summary_of(x: object) -> object:
 
 @dataclasses.dataclass
 class Call:
+    """One submitted function call, with its pickled function and arguments."""
+
     #: The index of this call among all calls of its executor.
     position: int
     function: list[Part]
@@ -113,6 +119,7 @@ class Call:
     is_old: bool = False
 
     def parts(self) -> Iterator[Part]:
+        """Yields every pickled part that the call needs."""
         yield from self.function
         for _, parts in [*self.arguments, *self.results.items()]:
             yield from parts
@@ -129,8 +136,10 @@ class Call:
         return True
 
     def describe(self, function: str) -> str:
+        """Returns how messages name this call, such as "call 3, f(1, <list>)"."""
         shown = (f"<{x.__name__}>" if isinstance(x, type) else repr(x) for x in self.summary)
         return f"call {self.position}, {function}({', '.join(shown)})"
 
     def blobs(self) -> set[Blob]:
+        """Returns the parts that are too large to send inline."""
         return {x for x in self.parts() if isinstance(x, Blob)}

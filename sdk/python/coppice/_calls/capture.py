@@ -16,6 +16,8 @@ HALF = 32 << 10
 
 
 class Transcript:
+    """Collects printed text, and keeps only its beginning and its end."""
+
     def __init__(self) -> None:
         self.first = self.last = ""
         self.count = 0
@@ -29,6 +31,7 @@ class Transcript:
             self.last = self.last[-HALF:]
 
     def take(self) -> str:
+        """Returns the collected text and clears it."""
         missing = self.count - 2 * HALF
         out = self.first + (f"\n[{missing} characters are left out]\n" if missing > 0 else "") + self.last[-HALF:]
         self.first, self.last, self.count = "", "", 0
@@ -39,6 +42,8 @@ transcript = Transcript()
 
 
 class Tee:
+    """Wraps stdout or stderr, and copies what is written to the transcript."""
+
     def __init__(self, stream: Any) -> None:
         self.stream = stream
 

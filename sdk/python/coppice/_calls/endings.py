@@ -16,6 +16,7 @@ from .._errors import Error
 from .packing import Blob
 from .tracker import Tracker
 
+#: The trackers of this process's executors, which are cleaned up at exit.
 trackers: weakref.WeakSet[Tracker] = weakref.WeakSet()
 os.register_at_fork(after_in_child=trackers.clear)
 
@@ -29,6 +30,7 @@ def watch(tracker: Tracker) -> None:
 
 
 def terminate(number: int, _: object) -> None:
+    """Handles a fatal signal: cleans up all executors, then lets the signal end the process."""
     signal.signal(number, signal.SIG_DFL)
     signal.signal(signal.SIGALRM, lambda *_: os.kill(os.getpid(), number))
     signal.alarm(10)  # The cluster may be unreachable.
@@ -53,6 +55,7 @@ def conclude(tracker: Tracker, is_interrupted: bool) -> None:
 
 @atexit.register
 def conclude_all() -> None:
+    """Waits for unfinished calls at exit, unless the user interrupted, then cleans up all executors."""
     try:
         is_interrupted = isinstance(getattr(sys, "last_value", None), KeyboardInterrupt)
         # The callback of one executor may submit to another.

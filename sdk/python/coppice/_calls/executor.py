@@ -30,6 +30,7 @@ from .tracker import Tracker, count_slots
 if TYPE_CHECKING:
     from typing_extensions import Unpack
 
+#: The task options that an executor with a pool of processes refuses.
 NOT_WITH_POOL = {"output", "resume", "resume_every", "continue_on", "attempt_timeout", "warn_signal", "warn_before"}
 
 
@@ -132,12 +133,14 @@ class Executor(concurrent.futures.Executor):
         sender.use_pool(size or count_slots(sender.gateways), seconds(idle_timeout or 60), parts, self._marks)
 
     def _marks_of(self, prints: Fingerprints) -> dict[str, str]:
+        """Returns labelled hashes of what the calls depend on, to explain why a keyed call has changed."""
         details = short_hash(prints.details())
         modules = {f"source of module {name}": x for name, x in self._modules.hashes(prints.modules).items()}
         return {"classes or docstrings": details} | modules | self._marks
 
     def _start(self, function: Callable[..., Any], rows: list[Row], size: int | None,
                timing: Timing | None = None) -> tuple[Series, list[Future]]:
+        """Makes a series with one call for each row of arguments, and returns it with the futures."""
         packer, prints = Packer(), Fingerprints(self._classes)
         marks = [prints.of(function) + prints.of(row) if self._is_kept else b"" for row in rows]
         common = self._marks_of(prints) if self._is_kept else {}

@@ -20,6 +20,7 @@ import cloudpickle  # type: ignore[import]
 
 from .packing import CachedFunction, is_sent_by_value
 
+#: The types whose values are hashed by their repr.
 ATOMS = type(None), bool, float, complex, str, type(...)
 CODE_PARTS = ("co_code", "co_consts", "co_names", "co_varnames", "co_freevars", "co_cellvars", "co_argcount",
               "co_posonlyargcount", "co_kwonlyargcount", "co_flags", "co_exceptiontable")
@@ -31,6 +32,7 @@ VOLATILE = {"sklearn.callback._callback_context.CallbackContext": {"root_uuid", 
 
 
 def details_of(x: Any) -> tuple[object, ...]:
+    """Returns the name, docstring and other metadata of a function or class."""
     if isinstance(x, CachedFunction):
         return x.__qualname__, x.__wrapped__  # type: ignore[attr-defined]
     if not isinstance(x, type):
@@ -51,6 +53,7 @@ class ClassNames:
         self.namesakes: dict[str, dict[type, int]] = {}
 
     def assign(self, x: type) -> None:
+        """Gives a class a reproducible id in cloudpickle, in place of a random one."""
         known = self.namesakes.setdefault(x.__qualname__, {})
         name = f"{self.key} {x.__qualname__} {known.setdefault(x, len(known))}"
         cloudpickle.cloudpickle._DYNAMIC_CLASS_TRACKER_BY_CLASS[x] = name
@@ -79,6 +82,7 @@ class Fingerprints:
         return hashlib.sha256(b"".join(sorted(set(done.values())))).digest()
 
     def of(self, x: Any) -> bytes:
+        """Returns the fingerprint of a value."""
         if id(x) in self.known:
             return self.known[id(x)][1]
         if type(x) is int or type(x) in ATOMS:
@@ -94,6 +98,7 @@ class Fingerprints:
         return out
 
     def contents(self, x: Any) -> bytes:
+        """Returns the bytes that stand for a value's content in its fingerprint."""
         if type(x) in (bytes, bytearray):
             return hashlib.sha256(x).digest()
         if isinstance(x, (set, frozenset)):
@@ -101,6 +106,7 @@ class Fingerprints:
         return b"".join(map(self.of, self.parts(x)))
 
     def parts(self, x: Any) -> Any:
+        """Returns the component values from which a value's fingerprint is computed."""
         if type(x) in (list, tuple, dict):
             return x.items() if type(x) is dict else x
         if isinstance(x, concurrent.futures.Future):

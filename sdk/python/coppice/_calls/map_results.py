@@ -39,6 +39,7 @@ class MapResults:
         self.parts, self.futures = weakref.WeakSet([first]), collections.deque(futures)
 
     def refill(self) -> None:
+        """Submits more calls if the buffer of futures is at most half full."""
         # Refills half of the buffer at a time, so that short calls can be batched.
         if self.limit and len(self.futures) <= self.limit // 2:
             if rows := list(itertools.islice(self.rows, self.limit - len(self.futures))):
@@ -47,6 +48,7 @@ class MapResults:
                 self.futures += futures
 
     def read(self, deadline: float, shows_progress: bool) -> Iterator[Any]:
+        """Yields the results in order. `deadline` is a time of time.monotonic()."""
         bar = Bar(self.name, len(self.futures), shows_progress)
         for x in self.futures:
             x.add_done_callback(bar.count)

@@ -14,11 +14,13 @@ import sysconfig
 from collections.abc import Iterable
 from pathlib import Path
 
+#: The names of the folders that hold installed packages.
 INSTALLED = {"site-packages", "dist-packages"}
 SUFFIXES = (".py", *importlib.machinery.EXTENSION_SUFFIXES)
 
 
 def is_own(path: Path) -> bool:
+    """Returns whether a module is the user's: neither installed nor in the standard library."""
     library = Path(sysconfig.get_path("stdlib")).resolve()
     return not INSTALLED & set(path.parts) and library not in path.resolve().parents
 

@@ -21,6 +21,7 @@ import cloudpickle  # type: ignore[import]
 
 from . import unpacking
 
+#: Data of at least this size becomes a Blob instead of being sent inline.
 LARGE_BYTES = 32 << 10
 CachedFunction = type(functools.lru_cache(abs))
 
@@ -34,6 +35,7 @@ def remove_file(path: str, owner: int) -> None:
 class Blob:
     """A large value that is sent as an input file. It stays in a temporary file while a call refers to it."""
 
+    #: The blobs that are still referenced, by the hash of their content.
     living: weakref.WeakValueDictionary[str, Blob] = weakref.WeakValueDictionary()
 
     def __init__(self, name: str, data: bytes | memoryview) -> None:
@@ -55,10 +57,12 @@ class Blob:
             remove_file(blob.path, blob.pid)
 
 
+#: A piece of pickled data: bytes if it is small, or else a Blob.
 Part = Union[bytes, Blob]
 
 
 def part_of(data: bytes | memoryview) -> Part:
+    """Returns small data as bytes, and large data as a Blob that is shared by equal content."""
     if len(data) < LARGE_BYTES:
         return bytes(data)
     name = hashlib.sha256(data).hexdigest()
@@ -81,6 +85,8 @@ def is_sent_by_value(x: Any) -> bool:
 
 
 class ValuePickler(cloudpickle.CloudPickler):  # type: ignore[misc]
+    """The base of the picklers that hash and send values. It collects the futures that it meets."""
+
     def __init__(self, file: Any, is_in_band: Any) -> None:
         super().__init__(file, 5, is_in_band)
         self.futures: list[concurrent.futures.Future[Any]] = []
@@ -155,6 +161,7 @@ class Packer:
         return self.values[id(value)][2]
 
     def hashes(self, values: dict[str, object]) -> dict[str, bytes]:
+        """Returns a hash of each pickled value, by name."""
         for value in values.values():
             if id(value) not in self.known_hashes:
                 arrays: list[Part] = []

@@ -19,7 +19,9 @@ from .call import RemoteTraceback
 
 log = logging.getLogger("coppice")
 
+#: The maximum number of task ids in one request.
 IDS_AT_ONCE = 100
+#: The interval between checks of the pool's processes.
 CHECK_SECONDS = 0.5
 #: If no process of the pool has started after this time, a warning explains why.
 EXPLAIN_SECONDS = 10
@@ -86,6 +88,7 @@ class Pool:
             self.key, self.explain_at = uuid.uuid4().hex, time.monotonic() + EXPLAIN_SECONDS
 
     def explain_wait(self) -> None:
+        """Logs the reason, once, if no process of the pool has started in time."""
         if self.processes and self.unstarted >= self.processes.keys() and time.monotonic() >= self.explain_at:
             self.explain_at, name = math.inf, next(iter(self.processes))
             lines = self.gateways.ask(target("tasks", name, "explain")).get("lines", [])
@@ -109,6 +112,7 @@ class Pool:
         return cause.replace(f"on {client[0]}", f"in task {client[1]}")
 
     def follow(self, info: Json) -> None:
+        """Updates the pool from the state of one process's task. Raises BrokenProcessPool if it cannot run."""
         if info["state"] != "WAITING":
             self.unstarted.discard(info["id"])
         if info["state"] not in ENDED:

@@ -39,6 +39,7 @@ from .unpacking import keep_globals
 
 log = logging.getLogger("coppice")
 
+#: The task kind of the calls in a pool's queue.
 KIND = "private-queue"
 POLL_SECONDS = 1
 #: The attempt fails if no gateway answers within this time, so the caller learns that workers cannot reach one.
@@ -132,6 +133,7 @@ class CallRunner:
             self.trim_cache({x for names in names_by_tree.values() for x in names})
 
     def trim_cache(self, needed: set[str]) -> None:
+        """Deletes the oldest cached values beyond the limits, except those in `needed`."""
         others = [(x.stat(), x) for x in self.values.iterdir() if x.name not in needed]
         total = 0
         for count, (info, file) in enumerate(sorted(others, key=lambda x: -x[0].st_mtime_ns)):
@@ -140,6 +142,8 @@ class CallRunner:
 
 
 class PoolProcess:
+    """One process of an executor's pool: it leases calls from the pool's queue and runs them."""
+
     def __init__(self, setup: dict[str, Any], home: str) -> None:
         self.gateways, self.channel, self.idle_seconds = connect(setup, home), CommandChannel(), setup["idle_seconds"]
         task = os.environ["COPPICE_TASK_ID"]
@@ -174,6 +178,7 @@ class PoolProcess:
         return 0
 
     def allow_stop(self) -> None:
+        """Saves a dummy checkpoint, which tells the node that this process may be stopped."""
         self.channel.save(uuid.uuid4().hex.encode())
 
     def start_runner(self) -> Runner:
@@ -216,6 +221,7 @@ class PoolProcess:
         signal.raise_signal(number)
 
     def follow(self, held: Lease) -> None:
+        """Serves a lease until it ends. Adds the crash report to the error if a signal killed the call."""
         while True:
             held.listen()
             error = held.latest.get("finish", {}).get("error", {})

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 
 #: The folder with the program, the packages and the large values.
 HOME = ".coppice"
+#: The output file for results that are larger than INLINE_BYTES.
 OUTPUT = ".coppice-outcomes"
 #: The exit status if the only call has raised.
 RAISED = 70
@@ -33,6 +34,7 @@ UNFIT = 78
 #: A task hands its remaining calls back once the calls after the first have taken this long, or once the results have
 #: this size.
 SHARED_SECONDS, SHARED_BYTES = 10, 8 << 20
+#: Pickled results up to this size are returned as the task's result instead of in a file.
 INLINE_BYTES = 11_000
 #: Prefix of a task result that is only the hash of the file OUTPUT, which has the real outcomes.
 IN_FILE = "#"
@@ -50,6 +52,7 @@ class ImportClock:
         builtins.__import__ = self.measure
 
     def measure(self, *args: Any, **kwargs: Any) -> Any:
+        """Stands in for __import__, and adds up the time that imports take."""
         builtins.__import__, began = self.original, time.monotonic()
         try:
             return self.original(*args, **kwargs)
@@ -72,6 +75,7 @@ def read(part: bytes | str, folder: str) -> Any:
 
 
 def load(parts: list[bytes | str], folder: str) -> Any:
+    """Unpickles a value from its parts. Raises Unfit if this worker does not have the code for it."""
     try:
         return pickle.loads(read(parts[0], folder), buffers=[read(x, folder) for x in parts[1:]])
     except ModuleNotFoundError as why:
@@ -175,6 +179,7 @@ class Batch:
 
 
 def run_alone(order: dict[str, Any], home: str) -> int:
+    """Runs a batch of calls as a separate task, outside any pool. Returns the exit code."""
     batch, output = Batch(order, home), os.path.abspath(OUTPUT)
     channel = open(os.dup(int(os.environ["COPPICE_PROGRESS_FD"])), "wb", buffering=0)
     if batch.is_shared:

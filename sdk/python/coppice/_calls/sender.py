@@ -53,6 +53,7 @@ def certificates_in(file: AnyPath | None) -> str:
 
 
 def marks_in(spec: Json) -> Json:
+    """Returns the mapping of a task spec that holds the hashes from Sender.marks_of()."""
     return dict(json.loads(spec["text"])["marks"] if "queue" in spec else spec.get("exec", {}).get("env", {}))
 
 
@@ -85,6 +86,7 @@ class Sender:
                                 bool(self.key))
 
     def marks_of(self, series: Series, calls: list[Call]) -> Json:
+        """Returns the hashes that identify the calls and their options, to be stored with the task."""
         digest = hashlib.sha256(self.template.basis.encode() + b"".join(x.fingerprint for x in calls))
         out = {CALLS: f"{len(calls)} {digest.hexdigest()}", OPTIONS: self.template.options}
         if self.key:
@@ -108,6 +110,7 @@ class Sender:
         return spec
 
     def queued_spec(self, queue: str, order: Json, blobs: set[Blob], marks: Json) -> Json:
+        """Returns the spec of a task that waits in a pool's private queue."""
         given = self.template.given
         spec = {x: copy.deepcopy(given[x]) for x in (*CALL_FIELDS, "product", "priority", "name") if x in given}
         spec["timeouts"] = {name: x for name, x in given.get("timeouts", {}).items() if name in ("total", "stall")}
@@ -137,6 +140,7 @@ class Sender:
         return self.attach(series, calls[0], task) if answer.get("duplicate") else (task, calls)
 
     def attach(self, series: Series, first: Call, task: Task) -> tuple[Task, list[Call]]:
+        """Checks that an existing task is for the same calls, and returns it with those calls."""
         info, about = task.info(), f"the key {self.key!r} has task {task.id} for call {first.position}"
         if self.key and (not self.owner or info.get("owner") != self.owner):
             raise Error(f"{about}, which belongs to {info.get('owner', 'nobody')}; choose another key")
@@ -160,6 +164,7 @@ class Sender:
 
     @functools.cached_property
     def owner(self) -> str:
+        """Returns the owner that the cluster records for this client, found by submitting a no-op task."""
         spec = {"kind": "noop", "product": self.template.given["product"]}
         return str(self.client.submit(spec).info().get("owner", ""))
 

@@ -37,9 +37,11 @@ class Timing:
         self.start_seconds, self.result_bytes = 0.0, 1.0
 
     def note_start(self) -> None:
+        """Notes that a task has started, which sets the deadline for its measurement."""
         self.probe_deadline = min(self.probe_deadline, time.monotonic() + self.patience)
 
     def measure(self, first: Call, seconds: float, start_seconds: float, result_bytes: float, is_cold: bool) -> None:
+        """Records the timing and result size that the task beginning with call `first` reported."""
         if not is_cold:
             self.warm = max(self.warm or 0, seconds)
         elif first.position in self.unmeasured or seconds > max(self.cold, default=0):
@@ -52,9 +54,11 @@ class Timing:
         return rounds >= 8 and self.warm is None and not self.has_tried_pair and time.monotonic() < self.probe_deadline
 
     def wants_pair(self, rounds: float) -> bool:
+        """Returns whether to send two calls in one task, to tell loading time from running time."""
         return not self.unmeasured and self.may_try_pair(rounds) and min(self.cold, default=0) >= MIN_LOAD_SECONDS
 
     def await_pair(self, first: Call) -> None:
+        """Notes that such a task with two calls was sent, and sets how long to wait for its timing."""
         self.has_tried_pair, self.unmeasured = True, {first.position}
         self.patience, self.probe_deadline = 1.25 * (max(self.cold) + self.start_seconds) + 1, math.inf
 
@@ -92,6 +96,7 @@ class Series:
         self.unsent = {x.position: x for x in calls}
 
     def repeat_alone(self, x: Call) -> None:
+        """Marks a call to be sent again, as the only call of a task."""
         x.key_suffix += "r"
         self.alone.add(x.position)
 
@@ -110,6 +115,7 @@ class Series:
 
 
 def within_bytes(calls: list[Call]) -> int:
+    """Returns how many of the leading calls fit in MAX_ARGUMENT_BYTES. The first always fits."""
     seen, total = set(map(id, calls[0].parts())), 0
     for count, call in enumerate(calls):
         total += sum(x.size if isinstance(x, Blob) else len(x) for x in call.parts() if id(x) not in seen)

@@ -25,6 +25,7 @@ from . import remote
 from .packing import Blob, part_of
 from .transfer import store_files
 
+#: The major and minor version of this Python.
 VERSION = "{}.{}".format(*sys.version_info)
 
 
@@ -42,6 +43,7 @@ def own_files() -> dict[str, Path]:
 
 
 def is_for_pip(setup: Json) -> bool:
+    """Returns whether the setup installs Python requirements."""
     file = Path(setup.get("path", ""))
     return bool(setup["tool"] == "python" if "tool" in setup
                 else file.suffix in (".txt", ".in") or file.match("requirements*.lock"))
@@ -101,6 +103,7 @@ class Template:
             return {"path": file.name, "tree": store_files(self.gateways, product_of(self.given), {file.name: file})}
 
     def store(self, files: Mapping[str, str | Path]) -> Json:
+        """Uploads the files, and returns the task input that puts them in remote.HOME."""
         named = {f"{remote.HOME}/{name}": x for name, x in files.items()}
         return {"path": remote.HOME, "tree": store_files(self.gateways, product_of(self.given), named)}
 

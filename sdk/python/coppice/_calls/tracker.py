@@ -154,6 +154,7 @@ class Tracker:
 
     @functools.cached_property
     def slots(self) -> int:
+        """Returns how many tasks can run at once: the size of the pool, or the slots of the cluster."""
         return self.pool.size if self.pool else count_slots(self.gateways)
 
     def send_all(self, series: Series) -> None:
@@ -170,6 +171,7 @@ class Tracker:
             self.send_if_ready(series, position, size or 1)
 
     def send_if_ready(self, series: Series, position: int, size: int) -> None:
+        """Sends a task that begins with the call at `position`, once the futures in its arguments are done."""
         if not (first := series.unsent.get(position)) or not first.resolve():
             return
         try:
@@ -192,6 +194,7 @@ class Tracker:
             series.unsent.pop(x.position).future.task = task
 
     def follow(self, info: Json) -> None:
+        """Updates the futures of a task's calls from the task's state."""
         series, calls = self.open[info["id"]]
         if info["state"] == "RUNNING" and not calls[0].future.running():
             series.timing.note_start()
@@ -218,6 +221,7 @@ class Tracker:
         self.wakeup.set()
 
     def deliver(self, series: Series, calls: list[Call], data: bytes) -> None:
+        """Passes the pickled outcomes of a task to the futures of its calls."""
         outcomes, seconds, start_seconds, more = (*pickle.loads(data), {})[:4]  # Version 0.10 stored three values.
         series.timing.measure(calls[0], seconds, start_seconds, len(data) / len(outcomes), more.get("is_cold", False))
         if (text := "".join(more.get("outputs", ()))) and self.sender.shows_output:
@@ -248,6 +252,7 @@ class Tracker:
             x.future._fail(why)
 
     def outcomes_of(self, info: Json) -> bytes:
+        """Returns the pickled outcomes of an ended task, from its result or its output file."""
         result, has_raised = info.get("result", ""), info.get("error", {}).get("code") == f"exit_{remote.RAISED}"
         is_inline = result and not result.startswith(remote.IN_FILE)
         if is_inline and (info["state"] == "SUCCEEDED" or has_raised):

@@ -22,10 +22,12 @@ initialized: set[bytes] = set()
 
 
 def shared_globals(module: str, basics: dict[str, Any]) -> dict[str, Any]:
+    """Returns the globals that the unpickled functions of a module share. `basics` are the initial ones."""
     return namespaces.setdefault(module, basics)
 
 
 def keep_globals() -> None:
+    """Marks the current globals as ones that later calls must not overwrite."""
     kept.update((id(own), name) for own in namespaces.values() for name in own)
 
 
@@ -58,15 +60,18 @@ def restore_class(kind: type, packed: tuple[Any, Any, dict[str, bytes]]) -> None
 
 
 def with_cache(function: Callable[..., Any], parameters: dict[str, Any]) -> object:
+    """Wraps an unpickled function in its lru_cache again."""
     import functools
     return functools.lru_cache(**parameters)(function)
 
 
 def result_of_future(token: int) -> object:
+    """Returns the result that replaces a future in the arguments of a call."""
     return future_results[token]()
 
 
 def call_initialized(mark: bytes, initializer: Callable[[], object], batch: Callable[[], object]) -> object:
+    """Runs the batch, after running the initializer if this process has not run it yet."""
     if mark not in initialized:
         initializer()
         initialized.add(mark)
