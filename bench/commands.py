@@ -70,6 +70,7 @@ def seconds_of(command: list[str], lines: int = 0) -> float:
 
 
 def measure_starts(binary: str, commands: int, rounds: int) -> None:
+    """Prints how many commands per second Coppice and xargs start."""
     print(f"{commands} times /bin/true on {SLOTS} slots, per second\n{'xargs':>8} {'Coppice':>8} {'ratio':>6}")
     ratios = []
     with node(binary, SLOTS):
@@ -82,6 +83,7 @@ def measure_starts(binary: str, commands: int, rounds: int) -> None:
 
 
 def measure_sleepers(binary: str, sleepers: int, rest: float) -> None:
+    """Prints what it costs a node to supervise many sleeping commands."""
     with node(binary, sleepers) as keeper:
         pids = [keeper, *children_of(keeper)]
         before = sum_proc_field(pids, "smaps_rollup", "Pss:"), sum_proc_field(pids, "status", "Threads:")

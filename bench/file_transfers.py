@@ -46,6 +46,7 @@ class CountingProxy:
                 threading.Thread(target=self.copy, args=ends, daemon=True).start()
 
     def copy(self, source: socket.socket, sink: socket.socket, counts: int) -> None:
+        """Forwards bytes from source to sink. `counts` is 1 to add them to `sent`, or else 0."""
         with contextlib.suppress(OSError):
             while data := source.recv(1 << 20):
                 self.sent += counts * len(data)
@@ -91,6 +92,7 @@ class Cluster:
 
 
 def send_twice(cluster: Cluster, folder: pathlib.Path, port: int, count: int) -> None:
+    """Times two submits of the same folder of `count` small files."""
     for n in range(count):
         (folder / str(n // 100)).mkdir(parents=True, exist_ok=True)
         (folder / str(n // 100) / str(n)).write_bytes(os.urandom(10_000))

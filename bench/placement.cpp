@@ -30,7 +30,9 @@ struct mix {
   double max_gib = 56;
 };
 
+/// The measurements of one simulated run.
 struct outcome {
+  /// The resource that limits how many tasks run.
   resource scarcest = resource::slots;
   /// Mean utilization of that resource, from the first submit until the last
   /// task starts.
@@ -58,6 +60,7 @@ test::simulated_placement::task make_task(const mix& x, std::mt19937& rng) {
           static_cast<int64_t>(ms)};
 }
 
+/// The parameters of one simulated run.
 struct setup {
   size_t tasks;
   uint32_t shards;

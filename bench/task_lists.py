@@ -15,6 +15,7 @@ import time
 
 from commands import node, wait_until
 
+# The number of tasks in one submit.
 BATCH = 100_000
 
 
@@ -29,6 +30,7 @@ def add_history(binary: str, tasks: int) -> None:
 
 
 def measure(binary: str, words: list[str], wanted: str) -> None:
+    """Prints the median time of five runs of a command, whose output must contain `wanted`."""
     times = []
     for _ in range(5):
         begin = time.monotonic()

@@ -13,6 +13,7 @@ import { bytes } from './words.js';
 
 // Each poll reads at most this many bytes from the end of the output, so the page keeps up with any task.
 const maxReadBytes = 1 << 20;
+// How many of a service's latest log lines are loaded.
 const serviceLines = 1000;
 
 /** @type {Shown} */

@@ -21,6 +21,7 @@ proto::Flow make_flow(const std::string& name, int jobs) {
   return x;
 }
 
+/// Returns a request that starts *flow*.
 proto::Request start_of(const std::string& flow) {
   proto::Request x;
   x.mutable_start_flow()->set_name(flow);

@@ -9,6 +9,7 @@ import { bytes, count, hasEnded } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
+// How many rows are shown until the user asks for all.
 const shownAtFirst = 20;
 
 /** @param {{id: string, x: Json, onDownloadError: (why: Error | null) => void}} props */

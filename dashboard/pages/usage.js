@@ -14,6 +14,7 @@ const columns = {
   slotHours: 'Slots', cpuHours: 'Processors used', ramGibHours: 'GiB booked', peakRamGibHours: 'GiB at peak',
   gpuHours: 'GPUs', lostSlotHours: 'Slots lost',
 };
+// The periods that the user can choose, in days.
 const spans = ['7', '30', '180'];
 
 /** @param {number} [x] */

@@ -94,6 +94,7 @@ def compatible_groups(units: list[Unit]) -> list[list[Unit]]:
 
 
 def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
+    """Runs clang-tidy on the units and returns its findings."""
     found = run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
     if len(units) > 1:
         # Concatenation may have caused the unused aliases, so their files are checked again separately.
@@ -123,6 +124,7 @@ def units_for(checked: set[str]) -> list[Unit]:
 
 
 def findings(checked: set[str], alone: bool) -> Iterator[str]:
+    """Yields the lint findings for the C++ files in `checked`. Skips units that are cached as clean."""
     if not checked:
         return
     units = units_for(checked)

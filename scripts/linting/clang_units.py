@@ -15,6 +15,7 @@ import sys
 
 BUILD = "build/lint"
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "coppice-lint"
+# Matches an #include in quotes, which names a header of this project.
 OWN_INCLUDE = re.compile(r'^\s*#\s*include\s*"([^"]+)"', re.MULTILINE)
 
 

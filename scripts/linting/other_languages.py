@@ -10,7 +10,9 @@ from collections.abc import Iterator
 
 from changes import Change
 
+# The folder with the installed npm packages.
 MODULES = "build/browser"
+# Matches the file and line number at the start of a linter's message.
 PLACE = re.compile(r"(.+?)[:(](\d+)[:,]")
 
 SHELLCHECK = ["shellcheck", "--format=gcc", "--external-sources"]
@@ -51,6 +53,7 @@ def run(tool: list[str], paths: list[str], changed: dict[str, Change]) -> list[s
 
 
 def findings(changed: dict[str, Change], files: list[str]) -> Iterator[str]:
+    """Yields the lint findings for the changed files that are not C++."""
     languages = {path: language_of(path) for path in files}
 
     def edited(language: str) -> list[str]:

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 from page_parts import help_of, table
 
+# Matches a line that lists a command in the program's help.
 COMMAND = re.compile(r"  ([a-z][a-z-]*)  +\S.*")
 # As Boost prints it: `  -p [ --parameter ] NAME=VALUE  text`, and the indented lines below.
 OPTION = re.compile(r"^  (?:(-\w) \[ )?(--[\w-]+)(?: \])?( \S+)?(?=\s)(.*(?:\n {4,}.*)*)", re.MULTILINE)
@@ -18,6 +19,7 @@ COMMON_OPTIONS = ["--connect", "--patience", "--help", "--help-all"]
 
 # Handwritten notes extend from this marker to the next heading.
 NOTES_MARKER = "<!-- Notes on {}: edit them here. -->"
+# Matches the handwritten notes about one command in the existing page.
 NOTES = re.compile(NOTES_MARKER.format(r"(\S+)") + r".*?(?=^#{2,3} |\Z)", re.MULTILINE | re.DOTALL)
 
 # Words in single quotes, options, placeholders and variables.
@@ -46,6 +48,7 @@ def prose(text: str) -> str:
 
 
 def fenced(language: str, text: str) -> str:
+    """Returns the text as a Markdown code block."""
     return f"```{language}\n{textwrap.dedent(text)}\n```"
 
 
@@ -80,6 +83,7 @@ def paragraphs(text: str) -> list[str]:
 
 
 def blocks(program: pathlib.Path, old_page: str) -> Iterator[str]:
+    """Yields the Markdown blocks of the command reference."""
     overview = help_of(program)
     groups = read_groups(overview)
     notes = {x[1]: x[0].strip() for x in NOTES.finditer(old_page)}

@@ -28,6 +28,7 @@ GENERATORS: dict[str, Callable[[argparse.Namespace, str], Iterable[str]]] = {
 
 
 def update(name: str, args: argparse.Namespace) -> None:
+    """Rewrites the generated part of a reference page or, with --check, prints how it differs."""
     page = ROOT / f"docs/reference/{name}.md"
     old = page.read_text("utf-8")
     marker = MARKER.search(old)

@@ -19,6 +19,8 @@ TEXT = re.compile(r"(.+?)(?: Range: (.+?)\.)?(?: Default: (\S+)\.)?")
 
 @dataclass
 class Option:
+    """One configuration option, as the program's help describes it."""
+
     section: str
     key: str
     placeholder: str
@@ -46,12 +48,14 @@ def read_options(program: pathlib.Path) -> list[Option]:
 
 
 def row(x: Option, keys: set[str]) -> list[str]:
+    """Returns the table cells for an option. Words in `keys` are formatted as code."""
     meaning = re.sub(r"\w+\.\w+", lambda word: f"`{word[0]}`" if word[0] in keys else word[0], x.meaning)
     values = f"`{x.placeholder}`" + (f", {x.allowed}" if x.allowed else "")
     return [f"`{x.section}.{x.key}`", values, f"`{x.default}`" if x.default else "", meaning]
 
 
 def blocks(program: pathlib.Path) -> Iterator[str]:
+    """Yields the Markdown blocks of the configuration reference."""
     options = read_options(program)
     keys = {f"{x.section}.{x.key}" for x in options}
     for section, members in itertools.groupby(options, lambda x: x.section):

@@ -15,6 +15,7 @@ Json = dict[str, Any]
 HEADINGS = {"tasks": "Tasks", "inputs": "Files", "files": "Files", "leases": "Leases", "flows": "Flows",
             "triggers": "Triggers", "calendars": "Triggers", "events": "Events", "services": "Services",
             "traffic": "Services", "nodes": "Nodes"}
+# The heading for the routes that HEADINGS does not cover.
 OTHERS = "Cluster and gateway"
 
 
@@ -55,6 +56,7 @@ def summary_lines(operation: Json) -> Iterator[str]:
 
 
 def section(route: str, operation: Json) -> Iterator[str]:
+    """Yields the Markdown blocks that describe one route."""
     yield f"### `{route}`"
     yield operation["summary"]
     yield "\n".join(f"- {x}" for x in summary_lines(operation))
@@ -63,6 +65,7 @@ def section(route: str, operation: Json) -> Iterator[str]:
 
 
 def blocks(description: pathlib.Path) -> Iterator[str]:
+    """Yields the Markdown blocks of the HTTP reference, from the OpenAPI file `description`."""
     groups: dict[str, list[str]] = {heading: [] for heading in [*HEADINGS.values(), OTHERS]}
     for path, operations in json.loads(description.read_text("utf-8"))["paths"].items():
         heading = HEADINGS.get(path.removeprefix("/v1").split("/")[1], OTHERS)

@@ -22,6 +22,7 @@ TEST_FILE = re.compile(r".*_(test|trial|fuzzer|bench)\.(cpp|py|m?js|ts|sh)")
 
 
 def registered(preset: str) -> set[str]:
+    """Returns the names of the tests that CTest knows in the preset's build."""
     listing = subprocess.check_output(["ctest", "--test-dir", f"build/{preset}", "--show-only=json-v1"])
     return {x["name"] for x in json.loads(listing)["tests"]}
 

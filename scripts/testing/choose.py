@@ -14,10 +14,12 @@ import sys
 
 from registry import Test, tests_of
 
+# The name prefixes of the tests that run in the sanitizer build instead of the release build.
 SANITIZED = ("unit.", "actor.", "cluster.")
 
 
 def names_of(test: Test) -> set[str]:
+    """Returns the names by which the test can be selected."""
     suite = test.name.partition(".")[2]
     return {test.name, suite, suite.removesuffix("_test")}
 

@@ -7,6 +7,8 @@ from typing import NamedTuple
 
 
 class Test(NamedTuple):
+    """A test that is registered with CTest."""
+
     name: str  # LABEL.NAME
     files: list[str]  # The source files or scripts of the test.
     targets: list[str]  # What has to be built for it.
