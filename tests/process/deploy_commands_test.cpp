@@ -75,6 +75,7 @@ struct fixture {
     return x;
   }
 
+  /// Returns whether the command with *args* prints *text*.
   bool prints(std::vector<std::string> args, const std::string& text) {
     return coppice(std::move(args)).out.find(text) != std::string::npos;
   }
@@ -90,6 +91,7 @@ struct fixture {
                  + "\nenv.VERSION = " + version + '\n' + keys);
   }
 
+  /// Runs `coppice service VERB --wait web`, and returns its exit code.
   int wait_for(const std::string& verb) {
     return coppice({"service", verb, "--wait", "web"}).code;
   }

@@ -34,6 +34,7 @@ struct fixture : stored_data {
     return std::count(lines.begin(), lines.end(), '\n');
   }
 
+  /// Checks that applying the stored definitions again changes nothing.
   void check_definitions() {
     auto output = coppice({"apply", formats / "8/night.toml",
                            formats / "8/triggers.toml"})
@@ -45,6 +46,7 @@ struct fixture : stored_data {
       prints({"trigger", "show", "ops/paused", "--json"}, R"("paused":true)"));
   }
 
+  /// Checks that the stored idempotency keys still prevent duplicates.
   void check_keys() {
     CAF_CHECK(
       prints({"flow", "start", "bank/night", "--key", "first"}, "1.1.1\n"));

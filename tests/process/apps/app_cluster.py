@@ -10,6 +10,7 @@ import urllib.request
 
 from clocked_cluster import Node, eventually, free_ports
 
+# The timeout of each command and each wait, in seconds.
 PATIENCE = 300
 
 
@@ -59,6 +60,7 @@ class AppCluster:
         return done.stdout
 
     def apply(self, name, settings, code=0):
+        """Defines a service and waits for it. The command must exit with `code`."""
         file = self.folder / f"{name}.service"
         file.write_text(f"[service.{name}]\n" + "".join(f"{key} = {value}\n" for key, value in settings.items()))
         return self.ask("service", "apply", "--wait", str(file), code=code)

@@ -12,6 +12,8 @@ MIN_REPLIES = 10
 
 
 class Changes:
+    """Replaces the processes of a service in several ways while clients use it."""
+
     def __init__(self, cluster, name, settings, load, talkers=None):
         self.cluster, self.name, self.settings, self.load, self.talkers = cluster, name, settings, load, talkers
         self.instances = settings.get("instances", 1)
@@ -80,6 +82,7 @@ class Changes:
         self.answers, self.held = answers, held
 
     def check_reconnects(self, replacements):
+        """Checks that no chat client reconnected more often than the replacements explain."""
         for transport in sorted(set(Talkers.TRANSPORTS)):
             counts = [x["connections"] - 1 for x in self.talkers.report() if x["transport"] == transport]
             print(f"  {len(counts)} clients by {transport} reconnected {min(counts)} to {max(counts)} times")

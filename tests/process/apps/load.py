@@ -18,6 +18,7 @@ import servers
 from app_cluster import PATIENCE, require
 
 VISITORS = 4
+# The seconds that a visitor waits between visits.
 PAUSE = 0.1
 
 
@@ -101,6 +102,7 @@ class Load:
             thread.join()
 
     def answers(self):
+        """Returns how many answers the visitors have received."""
         return sum(x.answers for x in self.visitors)
 
     def signatures(self):

@@ -11,6 +11,7 @@ SOURCES = pathlib.Path(__file__).resolve().parent
 DJANGO_HOST = "django.example.org"
 USER, PASSWORD = "ada", "correct horse"
 
+# The settings that all these services share.
 COMMON = {"access": "public", "health_path": "/health", "overlap": "yes", "env.APP_VERSION": "v1"}
 
 

@@ -27,6 +27,7 @@ def reset_peak(process):
 
 
 def parts(checksum):
+    """Yields the body of the upload in parts of 1 MiB, and adds each to `checksum`."""
     noise = os.urandom(MIB - 8)
     for number in range(SIZE // MIB):
         part = number.to_bytes(8, "big") + noise

@@ -51,6 +51,7 @@ def await_output(text, script):
 
 
 def send(method, url, data=b"", kind="application/octet-stream"):
+    """Sends a request to the trial's registry, with its login."""
     headers = {"Content-Type": kind, "Authorization": "Basic " + base64.b64encode(LOGIN.encode()).decode()}
     return urllib.request.urlopen(urllib.request.Request(url, data, headers, method=method), timeout=60)
 

@@ -9,6 +9,7 @@ import subprocess
 from systemd_guest import eventually, run, task
 
 CONF = pathlib.Path("/etc/coppice/node.conf")
+# A marker file that tells the second boot from the first.
 REBOOTED = pathlib.Path("/rebooted")
 # An emulated processor is slow.
 SETTINGS = """node.id = a

@@ -32,10 +32,12 @@ def task(name):
 
 
 def run_to_end(*words):
+    """Runs a task, waits for it, and returns its details."""
     return task(run("coppice", "run", "--wait", "--backoff=10ms", *words))
 
 
 def groups():
+    """Returns the names of the commands' cgroups."""
     return [x.name for x in GROUP.glob("command-*")]
 
 

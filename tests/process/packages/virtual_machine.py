@@ -6,7 +6,9 @@ import pathlib
 import shutil
 import subprocess
 
+# The Debian packages that the guest needs.
 SYSTEM = ["systemd", "systemd-sysv", "dbus", "udev", "sudo", "python3-minimal", "libpython3-stdlib"]
+# The systemd unit that runs the trial's script in the guest.
 UNIT = """[Unit]
 After=coppice.service
 [Service]

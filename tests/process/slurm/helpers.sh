@@ -32,10 +32,13 @@ has_ended() {
 # Each of these four waits until its condition holds for a job or a file.
 running() { await has_field "$1" %t R; }
 
+# Waits until job $1 has the pending reason $2.
 reason() { await has_field "$1" %r "$2"; }
 
+# Waits until job $1 has ended.
 ended() { await has_ended "$1"; }
 
+# Waits until file $1 is not empty.
 written() { await test -s "$1"; }
 
 # Submits a job, sets j to its id, and waits for its end.

@@ -68,6 +68,8 @@ struct stored_data {
     return run_coppice(words);
   }
 
+  /// Sends an HTTP request with *token*. *what* is the method and path, and
+  /// *more* has further headers.
   http_answer ask(const std::string& token, const std::string& what,
                   const std::string& more = {}) {
     http_socket c{port};
@@ -96,6 +98,7 @@ struct stored_data {
     CAF_CHECK_EQUAL(count, all);
   }
 
+  /// The folder with the stored data of each format version.
   const std::filesystem::path formats{COPPICE_FORMATS};
   temp_folder folder;
   uint16_t port = free_port();

@@ -59,6 +59,8 @@ def require(condition, what):
 
 
 class Trial:
+    """A cluster whose node processes are restarted while commands run."""
+
     def __init__(self, args, folder):
         self.args, self.folder = args, folder
         self.rng = random.Random(args.seed)
@@ -108,6 +110,7 @@ class Trial:
             require(os.path.samefile(f"/proc/{launcher}/exe", self.program), "the launcher is the former program")
 
     def restart_often(self, xz):
+        """Regenerates and kills node processes at random, and replaces the program once."""
         counts = collections.Counter()
         for number in range(self.args.restarts):
             if number == self.args.restarts // 3:
@@ -162,6 +165,7 @@ class Trial:
         return count
 
     def check_deaths(self):
+        """Checks that commands die with their launcher or their keeper."""
         ids = [self.run("p0", STUBBORN, "--attempts=3", "--backoff=100ms", f"--node={node.name}")
                for node in self.cluster.workers]
         for attempt in 1, 2:

@@ -48,6 +48,7 @@ def deploy(x, page, *lines):
 
 
 def adoption(*place):
+    """Checks the adoption of a service that uses a GPU."""
     with ServiceCluster(*place, worker_gpus="5") as x:
         starts = x.folder / "v/service-files/db.data/starts"
         command = "command = sh -c 'echo $CUDA_VISIBLE_DEVICES >>$COPPICE_DATA/starts; exec sleep 999'"
@@ -74,6 +75,7 @@ def adoption(*place):
 
 
 def stops(*place):
+    """Checks how a service that ignores its stop signal is stopped and killed."""
     with ServiceCluster(*place, "vw") as x:
         (x.folder / "slow.sh").write_text("trap 'echo told' USR1; echo began; sleep 999 & while :; do wait; done")
         x.apply("slow", "command = sh slow.sh", "input = slow.sh", "port = none", "stop_signal = USR1",
@@ -92,6 +94,7 @@ def stops(*place):
 
 
 def health(*place):
+    """Checks a service that has a health command."""
     with ServiceCluster(*place, "vw") as x:
         (fine := x.folder / "fine").touch()
         x.apply("db", "command = sh -c 'rm $COPPICE_DATA/tried && sleep 999 || touch $COPPICE_DATA/tried'",
@@ -108,6 +111,7 @@ def health(*place):
 
 
 def revisions(*place):
+    """Checks deploys and rollbacks of a service's input files under load."""
     with ServiceCluster(*place, "vw", files_grace="2s") as x, concurrent.futures.ThreadPoolExecutor() as pool:
         over = threading.Event()
         deploy(x, "old", "instances = 2", "overlap = yes")
@@ -126,6 +130,7 @@ def revisions(*place):
 
 
 def failures(*place):
+    """Checks that 5xx answers are reported, and that a truncated answer does not look complete."""
     with ServiceCluster(*place) as x:
         for page in "12":
             deploy(x, page, "request_timeout = 2s")
@@ -139,6 +144,7 @@ def failures(*place):
 
 
 def streams(*place):
+    """Checks that a streamed answer survives the regeneration of its service or gateway."""
     with ServiceCluster(*place) as x:
         deploy(x, "1", "overlap = yes", "drain = 0s")
         for target, seconds in ("web", 4), ("a", 7):
@@ -148,6 +154,7 @@ def streams(*place):
 
 
 def sites(binary, folder, port):
+    """Checks services that have their own host names and certificates."""
     def certify(host):
         (new := folder.parent / host).mkdir()
         subprocess.run(f"openssl req -x509 -newkey ed25519 -nodes -days 90 -subj /CN={host} -keyout privkey.pem "

@@ -65,6 +65,7 @@ class Fault:
         return None
 
     def looks_like_another_version(self):
+        """Returns whether the damage turned the VERSION file into another valid version."""
         return self.file.name == "VERSION" and self.file.exists() and self.file.read_bytes() in (b"3\n", b"6\n")
 
 
@@ -95,6 +96,7 @@ def await_file_check(node, fault):
 
 
 def try_three(cluster, fault):
+    """Damages one of three managers, and checks that the cluster keeps working."""
     node = start_and_damage(cluster, fault)
     if fault.looks_like_another_version():
         return "VERSION looked like that of a newer program"
@@ -124,6 +126,7 @@ def try_three(cluster, fault):
 
 
 def try_one(cluster, fault):
+    """Damages the only manager, and checks that it either runs or exits with a clear message."""
     node = start_and_damage(cluster, fault)
     left = fault.file.read_bytes() if fault.file.exists() else None
     if not node.keeper:

@@ -44,6 +44,7 @@ def corrupt(file, old, new):
 
 
 def check_leader_with(mode):
+    """Checks that a leader whose disk has the fault `mode` is reported and replaced."""
     with cluster(BINARY) as trial:
         start_on_bad_disks(trial)
         bad = trial.leader()

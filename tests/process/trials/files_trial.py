@@ -88,6 +88,7 @@ class Trial:
         assert done.returncode != 0 and cause in done.stderr and done.stderr.count("\n") == 1, (words, done)
 
     def rows(self, *words):
+        """Runs a command with --json, and returns the parsed lines."""
         return [json.loads(line) for line in self.run(*words, "--json").stdout.splitlines()]
 
     def task(self, name):
@@ -121,6 +122,7 @@ def expected_total(parts):
 
 
 def check_total(trial, run, parts):
+    """Waits for the run, and checks the total that its merge job wrote."""
     trial.ask("watch", run)
     trial.ask("get", f"{run}/merge", "--to", run)
     assert (trial.home / run / "total.csv").read_text() == expected_total(parts)

@@ -22,6 +22,7 @@ def await_clean_exit(node):
 
 
 def files(*place):
+    """Checks joining with invitation files, both valid and damaged."""
     with FleetCluster(*place, "abc", tls_validity="10s", lease_duration="2s") as x:
         x.found()
         file = x.invite_fleet("spot")
@@ -53,6 +54,7 @@ def files(*place):
 
 
 def leaving(*place):
+    """Checks what happens to a task when its fleet worker leaves or is killed."""
     with FleetCluster(*place, lease_duration="2s") as x:
         x.found()
         file = x.invite_fleet("spot")
@@ -84,6 +86,7 @@ def shutdown(*place):
 
 
 def silence(*place):
+    """Checks what happens to a busy and an idle fleet worker that stop responding."""
     with FleetCluster(*place, lease_duration="2s") as x:
         x.found()
         busy, idle = (x.join(x.invite_fleet(name)) for name in ("red", "blue"))
@@ -110,6 +113,7 @@ def silence(*place):
 
 
 def clones(*place):
+    """Checks two workers that have the same node id."""
     with FleetCluster(*place, node_insecure="yes") as x:
         first = x.add_worker("v", {"node.advertise": f"{HOST}:1"})
         x.first.start()

@@ -19,6 +19,7 @@ while [ $n -lt 30 ]; do
   [ $((n % ${EVERY:-1})) != 0 ] || { echo $n >new; mv new state; $AFTER_SAVE; }
 done
 """
+# The options of `coppice run` that name the job's restart file and outputs.
 RESUME = ["--resume=state", "--output=frames"]
 PORTS = clocked_cluster.free_ports()
 

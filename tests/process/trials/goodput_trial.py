@@ -54,12 +54,15 @@ done
 kill -9 $!
 """
 
+# One line of the ledger in which a command logs what it does.
 Line = collections.namedtuple("Line", "what attempt time")
 # A network partition: its start, the isolated nodes, and the number of elections during it.
 Cut = collections.namedtuple("Cut", "time names elections")
 
 
 class Part:
+    """One scenario of the trial, with its own cluster."""
+
     def __init__(self, args, folder, name):
         self.args, self.name, self.folder = args, name, folder / name
         (self.folder / "ledgers").mkdir(parents=True)
@@ -81,6 +84,7 @@ class Part:
         return [json.loads(line) for line in self.ask("task", "--json", *self.ids).splitlines()]
 
     def ledger(self, task):
+        """Returns the lines that the task's command has logged."""
         lines = (self.folder / "ledgers" / task["id"]).read_text().splitlines()
         return [Line(what, int(attempt), float(at)) for what, attempt, at in map(str.split, lines)]
 
@@ -89,6 +93,7 @@ class Part:
         eventually(lambda: self.ask("nodes").count(" healthy ") == running, "all nodes", pause=0.5)
 
     def begin(self):
+        """Starts the nodes and the commands."""
         for node in self.cluster.nodes[:6]:
             node.start()
         self.await_nodes()
@@ -106,6 +111,7 @@ class Part:
         return sum(x.log().count(" is led by this manager") for x in self.cluster.managers)
 
     def cut(self, nodes, seconds):
+        """Disconnects the nodes from the network for `seconds`, and records the elections that follow."""
         before, began = self.count_elections(), time.time()
         self.cluster.unplug(nodes)
         time.sleep(seconds)

@@ -15,8 +15,10 @@ import side_by_side
 from service_cluster import ServiceCluster
 
 NAMES = ["a", "b", "ab", "a.log", "a b", "#a", "!a", "é", "1", "[a]"]
+# The path components from which random ignore patterns are made.
 PARTS = [*NAMES, "*", "**", "?", "??", "a*", "*.log", "[a-b]", "[!a]", "[[:digit:]]",
          "\\#a", "\\!a", "[a", "\\[a]", "[]a]"]
+# A command that lists the files in its folder.
 LIST = ["sh", "-c", "find . -type f | cut -c3-"]
 PYTHON = "import coppice, sys; x = coppice.Client().run(sys.argv[1:], input='.'); x.result(); print(x.logs(), end='')"
 
@@ -41,6 +43,7 @@ def make_random_tree(folder, rng, depth):
 
 
 def like_git(*place):
+    """Checks on random trees that both clients ignore the same files as git."""
     with ServiceCluster(*place) as x:
         (top := x.folder / "project").mkdir()
         for seed in range(int(os.environ.get("TREES", 40))):
@@ -56,6 +59,7 @@ def like_git(*place):
 
 
 def foreign_patterns(x):
+    """Checks ignore files that are not UTF-8, in subfolders, or links."""
     (top := x.folder / "windows").mkdir()
     (top / ".env").touch()
     (top / ".gitignore").write_text("# privé\ndonnées\n.env\n", "cp1252")
@@ -72,6 +76,7 @@ def foreign_patterns(x):
 
 
 def warnings(*place):
+    """Checks the warnings about ignored and excluded inputs."""
     with ServiceCluster(*place) as x:
         (top := x.folder / "project").mkdir()
         (top / ".env").touch()
@@ -96,6 +101,7 @@ def warnings(*place):
 
 
 def reuse(*place):
+    """Checks that each piece gets an unchanged input, although earlier pieces wrote to theirs."""
     with ServiceCluster(*place) as x:
         (x.folder / "data").write_text("fresh\n")
         job = x.ask("run", "--split=150", "--attempts=1", "--input", x.folder / "data", "--output=data",
@@ -108,6 +114,7 @@ def reuse(*place):
 
 
 def reporter(*place):
+    """Checks that the `coppice` in a task reports progress and results exactly as the full program does."""
     def run_reporter(program, words):
         source, sink = os.pipe()
         own = {"COPPICE_PROGRESS_FD": "3", "COPPICE_PROGRESS_PIPE": f":{os.fstat(sink).st_ino}", "PATH": "/none",

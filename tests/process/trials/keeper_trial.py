@@ -33,6 +33,8 @@ def set_next_pid(pid):
 
 
 class Trial:
+    """A single node whose processes the checks kill and regenerate."""
+
     def __init__(self, binary, folder):
         self.folder = folder
         self.ports = clocked_cluster.free_ports()
@@ -40,6 +42,7 @@ class Trial:
             "node.roles": "manager,worker", "worker.slots": 8, "keeper.min_uptime": "1ms"})
 
     def ask(self, *words, may_fail=False):
+        """Runs a coppice command against the node, and returns its output."""
         command = [self.node.binary, words[0], "--connect", self.node.address, "--patience=60s", *words[1:]]
         done = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False)
         if done.returncode != 0 and not may_fail:

@@ -120,6 +120,7 @@ def set_managers(node, managers):
 
 
 def swap_manager(trial, old, name, settings, is_dead):
+    """Replaces the manager `old` with a new one. With `is_dead`, kills the old one first."""
     others = [x for x in trial.nodes if x is not old]
     new = add_node(trial, name, {"raft.election_timeout": "400ms", **settings})
     set_managers(new, [*others, new])

@@ -28,6 +28,7 @@ from secure_cluster import SecureCluster, enter_namespace
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 URL = "http://127.0.0.1:7480"
 UIDS = {"ann": 3001, "bo": 3002, "olga": 3003}
+# A text in each member's work that other members must never see.
 HIDDEN = "hidden-words"
 
 
@@ -57,6 +58,7 @@ class Lab(SecureCluster):
             return refusal.code, refusal.read().decode()
 
     def forbids(self, who, *words, **options):
+        """Checks that the command is refused for `who` and reveals nothing."""
         done = self.run(*words, client=who, **options)
         assert done.returncode in (4, 125) and HIDDEN not in done.stdout + done.stderr, (who, words, done)
 

@@ -24,6 +24,7 @@ attempts = 1
 
 
 def names(*place):
+    """Checks that runs and their jobs can be addressed by the flow's name."""
     with ServiceCluster(*place) as x:
         (file := x.folder / "day.toml").write_text(FLOW + '[jobs.old]\ncommand = "true"')
         x.ask("apply", file)

@@ -51,11 +51,13 @@ class Site:
                               capture_output=True, timeout=200, check=False)
 
     def ask(self, *words, on="a"):
+        """Runs a coppice command on the host `on`, requires success, and returns its output."""
         done = self.run(*words, on=on)
         assert done.returncode == 0, done
         return done.stdout.strip()
 
     def rows(self, *words):
+        """Runs a command with --json, and returns the parsed lines."""
         return [json.loads(x) for x in self.run(*words, "--json").stdout.splitlines()]
 
     def enrol(self, name):
@@ -89,10 +91,12 @@ class Site:
         self.ask("run", "--in=1h", "--patience=30s", "--input", name, "--", "true")
 
     def produce(self, node, size):
+        """Submits a task that writes an output of `size` bytes on the node."""
         script = f"head -c {size} /dev/urandom >out; date +%s.%N >{self.folder}/made"
         return self.ask("run", "--node", node, "--output=out", "--", "sh", "-c", script)
 
     def consume(self, node, name):
+        """Submits a task that takes the file `name` as an input on the node and verifies it."""
         return self.ask("run", "--node", node, "--input", name, "--", "cmp", name, self.folder / name)
 
     def finish(self, task):
@@ -103,6 +107,7 @@ class Site:
         return int(row["submittedMs"]) / 1000, int(row["changedMs"]) / 1000
 
     def count(self, pattern):
+        """Returns how often the regex matches in the logs of all nodes."""
         return sum(len(re.findall(pattern, x.log())) for x in self.nodes.values())
 
     def count_disruptions(self):
@@ -130,6 +135,7 @@ class Site:
 
 @contextlib.contextmanager
 def site(workers, round_trip, settings=None):
+    """Starts a Site, and prints the ends of its logs if the block fails."""
     # Keep the data in memory, or all nodes would wait for the same disk.
     with tempfile.TemporaryDirectory(dir="/run", ignore_cleanup_errors=True) as folder:
         x = Site(pathlib.Path(folder), workers, round_trip, settings or {})
@@ -186,6 +192,7 @@ def catch_up(x, stored, sizes):
 
 
 def transfers(worker_mbit, manager_mbit, is_timed=True):
+    """Checks file transfers over links with the given bandwidths."""
     print(f"workers at {worker_mbit} Mbit/s, managers at {manager_mbit}", flush=True)
     per_mbit = (15 if is_timed else 4) * 125_000
     # An output has three hops, which each take their time to get up to speed.
@@ -213,10 +220,12 @@ def transfers(worker_mbit, manager_mbit, is_timed=True):
 
 
 def bulk():
+    """Checks file transfers over very slow links, without timing them."""
     transfers(4, 8, is_timed=False)
 
 
 def crowd():
+    """Checks 40 workers that fetch one input at the same time."""
     def private_bytes():
         pids = {x["name"]: x["pid"] for x in nodes if x["name"] in MANAGERS}
         return [1024 * int(re.search(r"RssAnon:\s*(\d+)", pathlib.Path(f"/proc/{pids[x]}/status").read_text())[1])
@@ -246,6 +255,7 @@ def crowd():
 
 
 def pairs():
+    """Checks the addresses that nodes announce, and the warnings when two nodes cannot reach each other."""
     settings = {"g": {"node.roles": "gateway", "http.listen": "127.0.0.1:7480", "node.advertise": "g.test:99"}}
     with site(["v", "w", "g"], 0, settings) as x:
         announced = {row["name"]: row["address"] for row in x.rows("nodes")}

@@ -24,6 +24,8 @@ SUBMIT = [sys.executable, "-c", "import coppice; print(coppice.Client().run(['sl
 
 
 class Person:
+    """A user with a separate home folder and credential."""
+
     def __init__(self, cluster, name, *rights):
         self.binary = cluster.binary
         self.variables = {"HOME": str(cluster.folder / name), "PATH": os.environ["PATH"], "PYTHONPATH": str(PACKAGE)}
@@ -52,6 +54,7 @@ def get(cluster, url, token=""):
 
 
 def check_work(cluster, first, second):
+    """Checks that tasks record their owner, and who acted on them."""
     by_hand = first.ask("run", "--in=1h", "--", "true")
     done = first.run(SUBMIT)
     assert done.returncode == 0, done
@@ -71,6 +74,7 @@ def check_work(cluster, first, second):
 
 
 def check_removal(cluster, first, second, task):
+    """Checks that a user who is removed loses access."""
     url, token = first.ask("login").split("#token=")
     assert json.load(get(cluster, f"{url}v1/me", token)) == {"name": "client first", "role": "OPERATOR"}
     # A sign-in must not open the gateway to other remote clients, nor close it to local ones.

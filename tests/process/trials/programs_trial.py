@@ -22,6 +22,7 @@ import resume_trial
 from clocked_cluster import eventually
 
 SECONDS = 75  # About how long each program works.
+# The value of --resume-every, in seconds.
 PERIOD = 4
 PLANNED_LIMIT = 3  # Maximum seconds of work that a planned move may repeat.
 UNPLANNED_LIMIT = PERIOD + 3 + 3  # Adds the upload time and the program's own save interval.
@@ -35,6 +36,7 @@ class Program:
         self.name = None
 
     def local(self, line):
+        """Runs a shell command here instead of in the cluster."""
         return subprocess.run(line, shell=True, cwd=self.home, check=True, capture_output=True, text=True)
 
     def submit(self):
@@ -46,6 +48,7 @@ class Program:
 
 class Gromacs(Program):
     options = "-nt 1 -reprod -cpt 0.05 -v -stepout 10"
+    # The arguments of `coppice run`.
     words = f"--input topol.tpr --resume . --output confout.gro -- gmx mdrun -cpi state.cpt {options}"
 
     def prepare(self):
@@ -60,12 +63,15 @@ class Gromacs(Program):
         self.local(f"gmx convert-tpr -s short.tpr -nsteps {int(self.rate * SECONDS)} -o topol.tpr")
 
     def reference(self):
+        """Runs the simulation without interruption, for comparison."""
         self.local(f"gmx mdrun -s topol.tpr -deffnm whole {self.options}")
 
     def is_right(self):
+        """Returns whether the result equals that of the uninterrupted run."""
         return (self.home / "confout.gro").read_bytes() == (self.home / "whole.gro").read_bytes()
 
     def repeated(self, attempts):
+        """Returns how many seconds of work each restart repeated."""
         steps = [[int(x) for x in re.findall(r"\rstep (\d+)", text.replace("\n", "\r"))]
                  for text in self.logs(attempts)]
         return [max(a[-1] - b[0], 0) / self.rate for a, b in itertools.pairwise(steps)]

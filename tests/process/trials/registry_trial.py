@@ -61,6 +61,7 @@ def cluster(*place, statuses=()):
 
 
 def pulls(*place):
+    """Checks that an image is pulled once for several tasks."""
     with cluster(*place) as (x, server):
         for _ in range(3):
             x.ask(*x.task, "--wait", "--", "true")
@@ -71,12 +72,14 @@ def pulls(*place):
 
 
 def limit(*place):
+    """Checks that the worker waits after the registry answers 429."""
     with cluster(*place, statuses=[429]) as (x, server):
         x.ask(*x.task, "--wait", "--", "true")
         assert server.requests[1][1] - server.requests[0][1] >= 5, server.requests
 
 
 def broken_download(*place):
+    """Checks that a broken download is retried, and that other errors fail the task."""
     with cluster(*place) as (x, _):
         (x.folder / "failure").write_text("FATAL: no such architecture")
         assert "no such architecture" in x.run(*x.task, "--wait", "--", "true").stderr

@@ -67,10 +67,12 @@ def write_files(folder):
 
 
 def frozen(text):
+    """Returns the requirements in the output of `pip freeze`."""
     return [x for x in text.splitlines() if "==" in x or " @ " in x]
 
 
 def compare(x, folder, variables):
+    """Checks that each requirements file installs the same packages in a task as with plain pip."""
     for kind, text in write_files(folder).items():
         (folder / "requirements.txt").write_text(text + "\n", "utf-16" if "\r" in text else "utf-8")
         tasks = [x.ask("run", f"--node={node}", "--attempts=1", "--setup=requirements.txt", "--setup-input=given",

@@ -18,6 +18,7 @@ from clocked_cluster import PATIENCE, Node, eventually, free_ports
 
 MIB = 1 << 20
 HOLD_MEMORY = "import time; b = b'x' * ({mib} << 20); {then}"
+# The definition of a trigger that runs on every node.
 EVERY_NODE = """
 [trigger."p/own"]
 on = "never"
@@ -28,6 +29,8 @@ script = 'echo $CUDA_VISIBLE_DEVICES'
 
 
 class Trial:
+    """Runs commands against one node, and queries its tasks and resources."""
+
     def __init__(self, node, folder):
         self.node = node
         self.folder = folder

@@ -27,6 +27,7 @@ while n=$(($(cat pair) + 1)); do
 done
 """
 
+# A Python program that leaks memory.
 LEAK = """
 import os, sys, time
 mib, stays = map(int, sys.argv[1:])
@@ -41,17 +42,22 @@ for step in range(int(open("state").read()) if os.path.exists("state") else 0, m
 
 
 class Trial(files_trial.Trial):
+    """A cluster with helpers that wait for the attempts of a task."""
+
     def worker(self, name, settings):
         return super().worker(name, {"worker.slots": 6, **settings})
 
     def until(self, name, condition, what, patience=PATIENCE):
+        """Waits until the task meets the condition, and returns its details."""
         return eventually(lambda: condition(task := self.task(name)) and task, f"{name}: {what}", patience, 0.1)
 
     def running(self, name, attempt):
+        """Waits until this attempt of the task runs, and returns the task's details."""
         return self.until(name, lambda x: (x.get("state"), x.get("attempt")) == ("RUNNING", attempt),
                           f"attempt {attempt}")
 
     def ended(self, name, patience=PATIENCE):
+        """Waits until the task has ended, and returns its details."""
         return self.until(name, lambda x: x.get("state") in ("SUCCEEDED", "FAILED", "CANCELLED"), "its end", patience)
 
     def node_of(self, task):

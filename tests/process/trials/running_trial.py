@@ -50,6 +50,7 @@ def is_alive(pid):
 
 
 def lists(*place):
+    """Checks the task lists of `coppice tasks`."""
     with ServiceCluster(*place) as x:
         x.ask("submit", "-q", "--wait", "-", text='{"kind":"noop"}\n' * 150)
         ids = [x.ask("run", "--name=twice", "--in=1h", "--", "true").strip() for _ in range(2)]
@@ -67,6 +68,7 @@ def lists(*place):
 
 
 def usage(*place):
+    """Checks the live resource usage of a running task."""
     with ServiceCluster(*place, workers="") as x:
         (smi := x.folder / "nvidia-smi").write_text(FAKE_SMI)
         smi.chmod(0o755)
@@ -89,6 +91,7 @@ def usage(*place):
 
 
 def commands(*place):
+    """Checks `coppice exec` without a terminal."""
     with ServiceCluster(*place) as x:
         x.ask("run", "--wait", "--name=job", "--", "true")
         start(x, "job", "touch ready; exec sleep 600", "--env=COLOUR=red")
@@ -121,6 +124,7 @@ def commands(*place):
 
 
 def terminal(*place):
+    """Checks `coppice exec` with a terminal."""
     with ServiceCluster(*place) as x:
         start(x, "job", "touch ready; exec sleep 600")
         near, far = pty.openpty()
@@ -149,6 +153,7 @@ def terminal(*place):
 
 
 def signals(*place):
+    """Checks `coppice signal`."""
     with ServiceCluster(*place) as x:
         loop = "while :; do sleep 0.1; done"
         start(x, "job", f"trap 'echo parent' USR1; sh -c \"trap 'echo child' USR1; touch ready; {loop}\" & {loop}")
@@ -165,6 +170,7 @@ def fetch(address):
 
 
 def ports(binary, folder, first_port):
+    """Checks `coppice forward`."""
     with ServiceCluster(binary, folder, first_port) as x:
         port, foreign = first_port + 90, first_port + 91
         start(x, "job", "echo $COPPICE_ATTEMPT >ready; head -c 3000000 /dev/zero >large; "
@@ -192,6 +198,7 @@ def ports(binary, folder, first_port):
 
 
 def notices(*place):
+    """Checks that tasks with --notify fire a trigger when they end."""
     with ServiceCluster(*place) as x:
         x.ask("apply", "-", text=f"""[trigger."ops/mail"]
             on = ["task-ended:lab", "failed:*"]

@@ -41,6 +41,7 @@ class Imitation(http.server.ThreadingHTTPServer):
         return sorted(self.objects)
 
     def set_away(self, is_away):
+        """Begins or ends a simulated outage."""
         self.is_away = is_away
 
     def stop(self):
@@ -48,6 +49,8 @@ class Imitation(http.server.ThreadingHTTPServer):
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
+    """Serves the S3 requests of an Imitation."""
+
     protocol_version = "HTTP/1.1"
     disable_nagle_algorithm = True
 

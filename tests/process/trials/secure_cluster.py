@@ -95,6 +95,7 @@ class SecureCluster:
 
     @property
     def first(self):
+        """Returns the node that was added first."""
         return next(iter(self.nodes.values()))
 
     def invite(self, *whom):
@@ -135,6 +136,7 @@ class Load:
         self.thread = threading.Thread(target=self.work)
 
     def work(self):
+        """Runs one task after another, and records the outcomes, until `over` is set."""
         while not self.over.wait(0.05):
             self.outcomes.append(self.cluster.run(
                 "run", "--wait", "--patience=30s", "--", "sh", "-c", f"echo {len(self.outcomes)} >>{self.file}",

@@ -13,6 +13,8 @@ from secure_cluster import SecureCluster
 
 
 class ServiceCluster(SecureCluster):
+    """A cluster without TLS, with one manager that is also the gateway, for trials of services."""
+
     def __init__(self, binary, folder, port, workers="v", **settings):
         super().__init__(binary, folder, port, "a", node_insecure="yes", node_roles="manager,gateway",
                          http_listen=f"127.0.0.1:{port + 80}", http_dashboard="none", **settings)

@@ -23,10 +23,12 @@ def write_setup(x, text):
 
 
 def count(x, word):
+    """Returns how often the setup scripts have logged the word."""
     return (x.folder / "ledger").read_text().count(word)
 
 
 def kills(*place):
+    """Checks that the build of an environment starts again after its node is killed."""
     with ServiceCluster(*place, "vw") as x:
         (x.folder / "package").touch()
         job = x.ask("run", write_setup(x, "one"), "--split=40", "--stall-timeout=20s", "--", "tool").strip()
@@ -43,6 +45,7 @@ def kills(*place):
 
 
 def failures(*place):
+    """Checks how failed setup scripts are reported and retried."""
     with ServiceCluster(*place) as x:
         (x.folder / "go").touch()
         done = x.run("run", "--wait", write_setup(x, "one"), "--split=100", "--max-failed=99",
@@ -65,6 +68,7 @@ def failures(*place):
 
 
 def wheel(*place):
+    """Checks a requirements file that installs a local wheel."""
     with ServiceCluster(*place) as x:
         write_wheel(x.folder / "wheels", "answer", "42")
         (flow := x.folder / "f.toml").write_text('flow = "p/f"\n[jobs.a]\ncommand = "python -m answer"\n'
@@ -113,6 +117,7 @@ def listing(*place):
 
 
 def service(*place):
+    """Checks a service that has a setup script, through a crash and a rollback."""
     with ServiceCluster(*place, worker_environments_keep="1s") as x:
         for name in "go", "package":
             (x.folder / name).touch()

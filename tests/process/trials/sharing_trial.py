@@ -20,8 +20,11 @@ FULL = "--full" in sys.argv
 
 # Defines `nap`, which sleeps without starting a process: it reads from a pipe that nobody writes to.
 NAP = "exec 9<>$0/silence; nap() { read -rt $1 -u 9; true; }; "
+# A script that logs its start time and duration, then sleeps.
 SPAN = NAP + "echo $EPOCHREALTIME $2 >>$0/$1; nap $2"
+# A script that logs a heartbeat every 0.1 seconds.
 BEATS = NAP + "for ((i = 0; i <= $1; ++i)); do echo $$ $EPOCHREALTIME >>$0/beats; ((i == $1)) || nap 0.1; done"
+# A script that counts steps, and resumes from the file n.
 STEPS = NAP + """trap stop=1 TERM; n=$(cat n || echo 0)
 until [[ $stop || -e $0/enough ]]; do echo $((++n)) >>$0/steps-{{piece}}; nap 0.2; done; echo $n >n"""
 
@@ -59,6 +62,7 @@ def restart(node):
 
 
 def slots_by_ledger(file, begin, end):
+    """Returns the mean number of busy slots between two times, from the log that SPAN writes."""
     spans = [tuple(map(float, line.split())) for line in file.read_text().splitlines()]
     return sum(max(0, min(at + took, end) - max(at, begin)) for at, took in spans) / (end - begin)
 
@@ -89,14 +93,17 @@ def check_shares(shards):
 
 
 def one_shard():
+    """Checks fair shares on one shard."""
     return check_shares(1)
 
 
 def three_shards():
+    """Checks fair shares across three shards."""
     return check_shares(3)
 
 
 def preemption():
+    """Checks that preemptible tasks make way for the tasks of other products."""
     with managers("x", 2) as trial:
         start(trial, 1, 4)
         sweep = submit_pieces(trial, "sweep", 0, 4, STEPS, options=["--preemptible", "--resume=n", "--attempts=1"])
@@ -119,6 +126,7 @@ def preemption():
 
 
 def usage():
+    """Checks that the recorded usage matches the time that tasks ran, although nodes are killed."""
     seconds = 30 if FULL else 3
     with managers("abc", 1) as trial:
         start(trial, 2, 2)
@@ -141,6 +149,7 @@ def usage():
 
 
 def alert():
+    """Checks the warning about an alert that its product's cap holds back."""
     with managers("x", 1) as trial:
         start(trial, 1, 2)
         (trial.folder / "a.toml").write_text('flow = "etl/night"\n[jobs.a]\ncommand = "false"\nattempts = 1\n'

@@ -22,11 +22,14 @@ from clocked_cluster import PR_SET_PDEATHSIG, libc
 from switched_cluster import ip
 
 TUNSETIFF, PLAIN_TUN = 0x400454CA, 0x1001
+# The stages of a packet: the sender's uplink, the receiver's downlink, and delivery.
 UP, DOWN, OUT = range(3)
 MAX_QUEUE_DELAY = 0.2  # Seconds.
 
 
 class Network:
+    """Simulated hosts whose links have a delay and a limited bandwidth."""
+
     def __init__(self, names, round_trip):
         self.number = {name: i + 1 for i, name in enumerate(names)}
         self.devices = {self.number[name]: self.attach(name) for name in names}
@@ -69,6 +72,7 @@ class Network:
         return {(name, way): self.bytes[way][x] for name, x in self.number.items() for way in (UP, DOWN)}
 
     def route(self, delay):
+        """Forwards packets between the hosts, with the delay and the rate limits."""
         libc.prctl(PR_SET_PDEATHSIG, signal.SIGKILL)
         poll, due, order, busy_until = select.epoll(), [], itertools.count(), [[0] * 256, [0] * 256]
         for device in self.devices.values():

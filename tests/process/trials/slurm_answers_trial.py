@@ -49,6 +49,7 @@ def run_cases(cases, folder, environment):
 
 
 def load(name):
+    """Returns the recorded answers in a file, as lines by title."""
     parts = re.split(r"^== (.*)\n", (FILES / name).read_text(), flags=re.M)
     return {title: text.splitlines() for title, text in zip(parts[1::2], parts[2::2])}
 
@@ -58,6 +59,7 @@ def render(answers):
 
 
 def check(name, found, records):
+    """Returns whether the answers match the file `name`. With `records`, rewrites the file first."""
     if records:
         (FILES / name).write_text(render(found))
     known = load(name)

@@ -17,6 +17,7 @@ import side_by_side
 from clocked_cluster import eventually
 from slurm_cluster import SlurmCluster
 
+# A shell snippet that creates the file `started`, then waits for the file `go`.
 WAIT = "touch started; until [ -e go ]; do sleep 0.1; done"
 
 SNAKEFILE = f"""
@@ -65,6 +66,7 @@ def run_and_kill_leader(x, command):
 
 
 def library(name):
+    """Returns a check that runs the client library `name` while the leader is killed."""
     def check(binary, folder, port):
         with SlurmCluster(binary, folder, port, "abc") as x:
             shutil.copy(pathlib.Path(__file__).resolve().parents[1] / "slurm/clients.py", x.work)

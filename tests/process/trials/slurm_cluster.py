@@ -13,6 +13,8 @@ WORKER = {"worker.slots": 8, "worker.ram": "16000MiB", "worker.gpus": "0,1", "wo
 
 
 class SlurmCluster(SecureCluster):
+    """A cluster without TLS, for trials of the Slurm commands."""
+
     def __init__(self, binary, folder, port, managers="a", worker=WORKER):
         super().__init__(binary, folder, port, managers, node_insecure="yes", node_roles="manager",
                          task_term_grace="5s", raft_election_timeout="500ms")

@@ -32,6 +32,7 @@ done
 
 
 def boot(cluster, file, number):
+    """Starts a fleet worker in a new network namespace, from the invitation `file`."""
     name = f"m{number}"
     ip(f"netns add {name}", f"link add {name} type veth peer name eth0 netns {name}", f"link set {name} master lan up")
     prefix = ["ip", "netns", "exec", name]
@@ -55,6 +56,7 @@ def reclaim(node, killed):
 
 
 def check_ledgers(cluster, ledgers, killed):
+    """Checks that each piece succeeded once, skipped no step, and repeated no saved step."""
     ends = collections.Counter()
     repeated = 0
     assert len(list(ledgers.iterdir())) == PIECES

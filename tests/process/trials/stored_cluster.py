@@ -16,6 +16,7 @@ from clocked_cluster import Node, eventually, free_ports
 
 # The managers store BLOB as a chunk file, and SMALL in their tables.
 BLOB = random.Random(0).randbytes(600_000)
+# The content of the small output file.
 SMALL = random.Random(1).randbytes(60_000)
 
 
@@ -115,6 +116,7 @@ class Cluster:
         eventually(lambda: text in " ".join(self.run("status").stdout.split()), f"status with '{text}'", pause=0.2)
 
     def check(self, path):
+        """Runs `coppice check` on the path."""
         return subprocess.run([self.binary, "check", path], capture_output=True, text=True, check=False)
 
     def stop(self):

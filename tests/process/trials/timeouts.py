@@ -11,6 +11,7 @@ import threading
 
 SCRIPT = pathlib.Path(__file__).resolve().parents[2] / "support/process_dump.py"
 
+# Is acquired by the first dump and never released, so that there is only one.
 has_dumped = threading.Lock()
 
 

@@ -22,6 +22,7 @@ import threading
 from clocked_cluster import PATIENCE, SKIPPED, eventually
 from secure_cluster import HOST, Load, SecureCluster, enter_namespace
 
+# A text in the tasks' data that must not appear in the captured packets.
 MARK = "plaintextofatask"
 SERVICE = """
 [service.web]
@@ -164,6 +165,7 @@ def check_mistakes(cluster):
 
 
 def lost_connections(cluster):
+    """Returns how many lost connections the nodes have logged."""
     logs = "".join(node.log() for node in cluster.nodes.values())
     return logs.count("lost the manager") + logs.count("lost the connection")
 

@@ -19,6 +19,8 @@ PLACES = {"near": "front", "far": "back"}
 
 
 class Site:
+    """A cluster that serves services at an API port and a public port."""
+
     def __init__(self, binary, folder):
         self.binary = binary
         self.folder = folder

@@ -22,7 +22,9 @@ from visited_site import PLACES, visit
 COMMAND = f"command = /usr/bin/python3 {pathlib.Path(__file__).resolve().parent}/mirror_app.py\n"
 MIB = 1 << 20
 BLOCK = bytes(range(256)) * (MIB // 256)
+# The Host header of a public service, with odd case and a trailing dot.
 NEAR = {"Host": "Near.localhost.:80"}
+# The Host header of a private service.
 INNER = {"Host": "inner.localhost"}
 CROSS_SITE = {"Origin": "https://other.test", "Sec-Fetch-Site": "cross-site"}
 
@@ -35,6 +37,8 @@ def peak_mib(node):
 
 
 class Trial:
+    """Sends visitors' requests to a Site, and collects the wrong answers."""
+
     def __init__(self, site, megabytes):
         self.site = site
         self.megabytes = megabytes

@@ -10,6 +10,7 @@ import express from 'express';
 import { Server } from 'socket.io';
 
 const { APP_FAULT, APP_VERSION, COPPICE_EPOCH, PORT } = process.env;
+// The body of each answer: it tells the client which version and process answered.
 const signature = `${APP_VERSION} ${COPPICE_EPOCH}`;
 const postsUntilCrash = 5;
 
