@@ -38,6 +38,7 @@ struct line_fixture : test_coordinator_fixture<> {
     sched.run();
   }
 
+  /// Advances the clock by *ms* and runs the actors.
   void pass(int ms) {
     sched.clock().advance_time(std::chrono::milliseconds{ms});
     sched.run();

@@ -181,6 +181,7 @@ private:
     return true;
   }
 
+  /// Proposes *x* to the leader, which calls *f* with the outcome.
   void propose(proto::Command x, std::function<void(proto::Outcome&)> f = {}) {
     letter out;
     out.to = leader_;
@@ -203,6 +204,7 @@ private:
       schedule();
   }
 
+  /// Commits the end of an attempt, then calls *then*.
   void end(const proto::FinishCommand::Item& item, step then = {}) {
     proto::Command x;
     *x.mutable_finish()->add_items() = item;
@@ -236,6 +238,7 @@ private:
     });
   }
 
+  /// Completes the registration of a worker that runs the attempts *held*.
   void welcome(const worker_key& who, uint64_t connection,
                const std::set<attempt_key>& held) {
     leased_attempts leased;
@@ -292,6 +295,7 @@ private:
       propose(x, [this, x](proto::Outcome& reply) { on_scheduled(x, reply); });
   }
 
+  /// Returns a task to submit that may be retried.
   static proto::SubmitCommand::Item retrying_task(const std::string& key) {
     auto x = machine::item(key);
     proto::TaskSpec spec;
@@ -339,6 +343,7 @@ private:
   }
 
   dice random_;
+  /// Whether leases survive, so that no command may start twice.
   bool keeps_leases_;
   bool has_faults_ = false;
   std::multimap<time_point, step> in_transit_;
@@ -353,6 +358,7 @@ private:
   time_point next_send_{};
   /// The commands in the simulated launcher, and whether each has ended.
   std::map<attempt_key, bool> launcher_;
+  /// How often each task has started.
   std::map<task_id, int> starts_;
 
   lease_limits limits_;
@@ -365,7 +371,9 @@ private:
   uint64_t proposals_ = 0;
   /// Callbacks of pending proposals, by proposal number.
   std::map<uint64_t, std::function<void(proto::Outcome&)>> waiting_;
+  /// The replies of the group that have not been handled yet.
   std::vector<letter> answers_;
+  /// How many leases have passed to a new incarnation of the node.
   size_t moved_leases_ = 0;
 
   task_ledger ledger_;

@@ -84,6 +84,7 @@ struct fixture : memory_cluster {
     return unwrap(read_file(out / "work" / name));
   }
 
+  /// Downloads the entries *xs* of the attempt's folder into `out`.
   result<> get(manifest xs) {
     auto to = unwrap(target_folder::open(out, {}));
     return fetch_folder(node_access, from, xs, to);
@@ -96,9 +97,12 @@ struct fixture : memory_cluster {
   temp_folder folder;
   fs::path work = folder.path() / "attempt/work";
   fs::path out = folder.path() / "out";
+  /// The attempt whose files are stored.
   attempt_context at{
     {machine::key(shard.leased_task()), 1}, work.parent_path(), work, {}};
+  /// A freezer that leaves the command running.
   command_freezer no_pause = [](bool) {};
+  /// The attempt's folder, as the source of downloads.
   attempt_folder from{"1.1.1"};
   file_access node_access;
   /// Number of folder requests that succeed before the node is unreachable.

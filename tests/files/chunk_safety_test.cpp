@@ -101,10 +101,12 @@ private:
     ++uploads;
   }
 
+  /// Runs garbage collection once, and ignores any failure.
   void collect() {
     std::ignore = collect_files(worker_access());
   }
 
+  /// Returns the id of a random manager.
   uint64_t any_manager() {
     return std::next(managers.begin(),
                      static_cast<ptrdiff_t>(rng() % managers.size()))

@@ -56,6 +56,7 @@ struct store_world : memory_cluster {
     return shard.submit(item).id();
   }
 
+  /// Attaches *tree* to an attempt, as its checkpoint or its outputs.
   result<proto::Reply> attach(const proto::TaskRef& id, uint32_t attempt,
                               const std::string& tree, bool is_checkpoint) {
     proto::Request x;
@@ -100,6 +101,7 @@ struct store_world : memory_cluster {
     return is_there;
   }
 
+  /// Runs garbage collection before and after the grace period.
   void collect_twice() {
     unwrap(collect_files(access()));
     pass(grace_ms);
@@ -110,6 +112,7 @@ struct store_world : memory_cluster {
     return {x.product(), x.binding(), x.sequence()};
   }
 
+  /// The version of the last checkpoint saved.
   uint32_t versions = 0;
   std::string trigger_tree;
 };
@@ -184,6 +187,7 @@ private:
     propose(tree.value());
   }
 
+  /// Takes a task one step further through its lifecycle.
   void work() {
     if (tasks_.empty())
       return;
@@ -235,6 +239,7 @@ private:
 
   std::minstd_rand rng_;
   std::vector<proto::TaskRef> tasks_;
+  /// How deeply the random steps are nested in each other.
   int depth_ = 0;
 };
 

@@ -18,6 +18,7 @@ namespace {
 using namespace coppice::test;
 
 struct fixture {
+  /// Returns a request for the environment, whose build counts in `builds`.
   environment_shelf::order order(const std::string& user) {
     return {"hash", top / user, [this](auto& to) {
               ++builds;
@@ -30,6 +31,7 @@ struct fixture {
   std::filesystem::path top = dir.path();
   environment_shelf shelf{top / "shelf", {1h}};
   std::atomic<int> builds = 0;
+  /// What each build returns.
   result<> outcome = ok();
 };
 

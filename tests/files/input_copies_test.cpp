@@ -25,6 +25,7 @@ using namespace coppice::test;
 
 namespace fs = std::filesystem;
 
+/// Returns a text with the files of *folder* and their metadata, to compare.
 std::string describe(const fs::path& folder) {
   std::string out;
   auto scan = unwrap(scan_files({{folder, ""}}, {}));
@@ -38,6 +39,7 @@ std::string describe(const fs::path& folder) {
   return out;
 }
 
+/// Changes the first byte of a file through a memory mapping.
 void write_mapped(const fs::path& path) {
   const unique_fd file{::open(path.c_str(), O_RDWR)};
   if (auto* x
@@ -63,6 +65,7 @@ struct fixture : memory_cluster {
     return {unwrap(store(source)).tree.id(), describe(source)};
   }
 
+  /// Prepares an attempt with the input *tree*, and returns its work folder.
   fs::path begin(const std::string& tree, uint32_t product = 1) {
     auto folder = top / std::to_string(++count);
     proto::TaskSpec spec;
@@ -75,6 +78,7 @@ struct fixture : memory_cluster {
     return folder / "work";
   }
 
+  /// Ends the attempt in *work*, and offers its input copies for reuse.
   void end(const fs::path& work) {
     disk->spares.expect(work);
     disk->spares.take_back(work, true);
@@ -114,8 +118,10 @@ struct fixture : memory_cluster {
   temp_folder dir;
   fs::path top = dir.path();
   fs::path source = top / "source";
+  /// The access to the file store that the attempts use.
   file_access how = access();
   std::shared_ptr<work_disk> disk;
+  /// Numbers the folders and tasks that a test makes.
   uint32_t count = 0;
 };
 

@@ -87,7 +87,9 @@ struct large_fixture : simulated_managers {
   fs::path top = folder.path();
   fs::path work = top / "attempt/work";
   proto::TaskRef task = shard.leased_task();
+  /// The attempt whose outputs are stored.
   attempt_context at{{machine::key(task), 1}, work.parent_path(), work, {}};
+  /// The worker's access to the file store.
   file_access how = worker_access();
   int attempts = 0;
 };

@@ -42,6 +42,7 @@ public:
     policy.grace = std::chrono::seconds{10};
   }
 
+  /// Returns a node's access to the files of this in-memory cluster.
   file_access access() {
     file_access out;
     out.is_node = true;
@@ -85,6 +86,7 @@ public:
                    : command.error();
   }
 
+  /// Advances the clocks of all groups by *ms*.
   void pass(int64_t ms) {
     for (auto* x : {&cluster, &shard, &files_group})
       x->now_ms += ms;

@@ -104,6 +104,7 @@ public:
       members = std::move(*next);
   }
 
+  /// Runs one round of the chunk keeper of manager *id*, if that is up.
   void run_keeper(uint64_t id) {
     if (!is_up(id))
       return;

@@ -10,6 +10,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
+/// Returns whether *x* retries after the error *why* at the time *at*.
 bool retries_after(transfer_retries& x, ec why, std::chrono::seconds at) {
   return x.failed({why, ""}, transfer_retries::time_point{at}).has_value();
 }

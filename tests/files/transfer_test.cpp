@@ -74,10 +74,12 @@ struct fixture : memory_cluster {
     };
   }
 
+  /// Stores the folder `in`, and returns the id of its tree.
   std::string tree() {
     return unwrap(store(in)).tree.id();
   }
 
+  /// Returns the paths of the inputs that *pattern* selects.
   std::vector<std::string> names(const std::string& pattern,
                                  const scan_rules& rules = {}) {
     std::vector<std::string> all;
@@ -91,6 +93,7 @@ struct fixture : memory_cluster {
   temp_folder folder;
   fs::path in = folder.path() / "in [1]";
   fs::path out = folder.path() / "out";
+  /// How many more requests succeed before all fail.
   int requests_left = 1'000'000;
   int chunk_reads = 0;
 };

@@ -11,6 +11,7 @@ using namespace coppice::fuzz;
 
 namespace {
 
+/// Evaluates *condition* with *value* in place of every placeholder.
 result<bool> evaluate_with(std::string_view condition, std::string_view value,
                            mixed_order rule) {
   text_filler with{[&](auto) { return std::string{value}; }, max_filled_bytes};

@@ -22,6 +22,7 @@ struct fixture : test::machine {
     enrol("n1", 1);
   }
 
+  /// Raises the format version of the tables to *x*.
   void use_format(uint32_t x) {
     edit([x](auto& view) { state_machine::raise_format(view, x); });
   }

@@ -35,6 +35,7 @@ struct backlog_fixture : trigger_fixture {
       emit("other");
   }
 
+  /// Brings a worker up, and returns how many runs have started.
   size_t starts_once_worker_is_up() {
     set_worker(true);
     work();
@@ -177,6 +178,7 @@ CAF_TEST(a restore does not start what was given up) {
 
 namespace {
 
+/// Checks that an every-node trigger passes its backlog of events to a worker.
 void check_relay(bool needs_all) {
   auto x = backlog_fixture::trigger("p/t", "e", needs_all);
   x.mutable_schedule()->set_where("every-node");

@@ -33,6 +33,7 @@ public:
       start_run();
   }
 
+  /// Runs random steps, then checks that every task ends.
   void play() {
     for (auto i = 0; i < 150; ++i)
       step();
@@ -59,6 +60,7 @@ private:
     std::string value{};
   };
 
+  /// Returns a random number below *n*.
   uint32_t below(size_t n) {
     return static_cast<uint32_t>(rng_() % n);
   }
@@ -244,6 +246,7 @@ private:
       check_spec_of(id, row);
   }
 
+  /// Records an accepted change, and checks that it was not applied before.
   void record(const task_id& id, const std::string& value) {
     demand(value.empty() || apply_order_.emplace(value, accepted).second,
            "a change applies once");
@@ -271,6 +274,7 @@ private:
       check_class(machine::ref(id), row);
   }
 
+  /// Checks that the priority and requirements of a task match its spec.
   void check_class(const proto::TaskRef& id, const proto::TaskRow& row) const {
     auto wanted = item_of(spec_of(id));
     auto has = needs(row.has_node_rule() ? row.node_rule().usual_class()
@@ -291,6 +295,7 @@ private:
   proto::TaskRef run_;
   std::deque<proposal> pending_;
   std::deque<run_plan> run_plans_;
+  /// Checks the invariants of the tables.
   test::table_laws laws_;
   uint32_t last_value_ = 0;
   /// The latest value of the variable V for each task.

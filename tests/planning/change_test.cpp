@@ -68,6 +68,7 @@ struct fixture : test::change_fixture {
   }
 };
 
+/// Returns whether *text* contains *part*.
 bool has(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }

@@ -76,6 +76,7 @@ public:
   }
 
 private:
+  /// Returns true in *percent* of all calls, unless faults are disabled.
   bool chance(unsigned percent) {
     return !faults_disabled_ && random_() % 100 < percent;
   }

@@ -60,6 +60,7 @@ struct fixture : test::run_fixture {
     return run(x).submit().items(0).id();
   }
 
+  /// Returns whether the task failed with a message that contains *why*.
   bool has_failed(const proto::TaskRef& id, const std::string& why) const {
     return state(id) == proto::FAILED
            && aut.attempts(id).back().error().message().find(why)

@@ -39,6 +39,7 @@ public:
     change_leader();
   }
 
+  /// Runs random actions, then checks that every run ends.
   void play() {
     for (auto i = 0; i < 300; ++i) {
       if (i == 150)
@@ -58,6 +59,7 @@ public:
   }
 
 private:
+  /// Returns a random number below *n*.
   uint32_t below(size_t n) {
     return static_cast<uint32_t>(rng_() % n);
   }
@@ -95,6 +97,7 @@ private:
       finish(id, below(4) == 0 ? proto::FAILED : proto::SUCCEEDED);
   }
 
+  /// Ticks, and checks that no queued run times out.
   void check_clocks() {
     std::vector<proto::TaskRef> waiting;
     settle_answers();
@@ -106,6 +109,7 @@ private:
       demand(!aut.row(id).cancel_requested(), "no queued run times out");
   }
 
+  /// Checks that no more runs are active than the flow allows.
   void check_limit() const {
     auto active = std::ranges::count_if(runs_, [&](auto& id) {
       auto row = aut.row(id);
@@ -152,6 +156,7 @@ private:
     run(x);
   }
 
+  /// Carries out all pending plans, and lets the cluster settle.
   void settle_answers() {
     for (; !unanswered_.empty(); unanswered_.pop_front())
       carry_out(unanswered_.front());
@@ -177,6 +182,7 @@ private:
   std::minstd_rand rng_;
   proto::Flow flow_ = flow();
   proto::Overlap overlap_ = proto::OVERLAP_ALLOW;
+  /// The deadline for a run to start, in seconds; 0 for none.
   int64_t within_s_ = 0;
   std::vector<proto::TaskRef> runs_;
   std::deque<run_plan> unanswered_;

@@ -38,6 +38,7 @@ struct fixture : test::run_fixture {
     return state(id) != proto::TASK_STATE_UNSPECIFIED;
   }
 
+  /// Returns whether the run was skipped because it could not start in time.
   bool is_too_late(const proto::TaskRef& id) const {
     return state(id) == proto::SKIPPED
            && aut.row(id).reason() == proto::TOO_LATE;

@@ -27,10 +27,12 @@ struct trigger_fixture {
     set_worker(true);
   }
 
+  /// Applies *f* to the tables as one log entry.
   void write(const std::function<void(table_view&)>& f) {
     unwrap(cluster.store().apply(f, {{cluster.store().applied() + 1, 1}, {}}));
   }
 
+  /// Advances the clock by *seconds*.
   void pass(int64_t seconds) {
     now += seconds;
     cluster.now_ms = cluster.date_ms = now * 1'000;
@@ -87,10 +89,12 @@ struct trigger_fixture {
     return cluster.run(command).note().number();
   }
 
+  /// Replaces the planner with a fresh one, as a change of leader does.
   void new_leader() {
     leader = trigger_planner{"a", limit};
   }
 
+  /// Simulates a restore from a backup.
   void restore() {
     write([this](table_view& view) {
       state_machine::restoration{{now * 1'000, 1, 1, {}}}.begin(view);
@@ -98,6 +102,7 @@ struct trigger_fixture {
     new_leader();
   }
 
+  /// Stands in for the shard to which the planner submits *runs*.
   proto::Reply submit(const std::vector<due_run>& runs) {
     proto::Reply reply;
     size_t bytes = 0;

@@ -77,6 +77,7 @@ struct value_run {
     inner.mutable_jobs(0)->mutable_task()->set_text("{{q}}");
   }
 
+  /// Returns the second job of the flow, which runs after job "a".
   proto::FlowJob& b() {
     return *flow.mutable_jobs(1);
   }
@@ -99,10 +100,12 @@ struct value_run {
                          : start_flow(flow, given, {}, find);
   }
 
+  /// Returns a reader that reports `a` as the end of any job.
   job_end_reader reader() const {
     return [this](uint32_t, bool) { return a; };
   }
 
+  /// Returns the spec of the job at index *place* of *run*.
   result<proto::TaskSpec> make(const result<proto::TaskSpec>& run,
                                uint32_t place) const {
     if (!run)
@@ -129,8 +132,10 @@ struct value_run {
   proto::Trigger trigger;
   proto::Flow flow;
   proto::Flow inner;
+  /// The parameters of a start by hand. If empty, the trigger fires instead.
   flow_parameters given;
   std::string event;
+  /// How job "a" has ended.
   job_end a{proto::SUCCEEDED};
 };
 
@@ -238,6 +243,8 @@ const std::map<std::string, value_use> uses_in_tasks{
    }},
 };
 
+/// Passes the placeholder *name* to a nested flow, and returns the text that
+/// its job receives.
 result<std::string> use_in_inner_flow(value_run& x, const std::string& name) {
   x.b().clear_task();
   x.b().set_flow("p/inner");

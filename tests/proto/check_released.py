@@ -13,6 +13,7 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
+# The record of the released schema.
 RELEASED = ROOT / "tests/proto/released.txt"
 sys.path.insert(0, str(ROOT / "gateway/openapi"))
 

@@ -32,6 +32,8 @@ def python(code, *words):
 
 
 class ClientTest(ClusterTest):
+    """Tests coppice.Client against a real cluster."""
+
     def test_options_mean_what_they_do_on_the_command_line(self):
         self.assertEqual(cli("--version"), "coppice " + importlib.metadata.version("coppice"))
         table = (ROOT / "docs/reference/tasks.md").read_text().split("\n## ")[1]

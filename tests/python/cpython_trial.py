@@ -30,6 +30,7 @@ NOT_APPLICABLE = {
     "it shares an object of multiprocessing with the worker": "ressources_gced_in_workers",
     "submit raises the error at once if it cannot pickle the call": "error_at_task_pickle shutdown_deadlock_pickle",
 }
+# Why each skipped CPython test does not apply, by test name.
 REASONS = {f"test_{name}": why for why, names in NOT_APPLICABLE.items() for name in names.split()}
 
 

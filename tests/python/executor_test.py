@@ -34,6 +34,8 @@ with coppice.Executor(key={key}, input="data", python=sys.executable, product="s
 
 
 class ExecutorTest(ClusterTest):
+    """Tests coppice.Executor against a real cluster."""
+
     def pool(self, **options):
         return self.enterContext(coppice.Executor(python=sys.executable, **options))
 
@@ -84,6 +86,7 @@ class ExecutorTest(ClusterTest):
         self.assertNotIn(None, ids)
 
     def sweep(self, seed, token=None, **changes):
+        """Starts the SWEEP script with the hash seed `seed` and as many leading blank lines."""
         text = "\n" * seed + SWEEP.format(**{"pause": 0.02, "factor": 2, "names": "abcdef", "key": "'k'"} | changes)
         own = {"PYTHONHASHSEED": str(seed), "COPPICE_TOKEN": token or os.environ["COPPICE_TOKEN"]}
         return self.enterContext(subprocess.Popen(

@@ -11,10 +11,12 @@ from coppice import _inside, _memory
 
 
 class Crash(Exception):
-    pass
+    """Simulates the death of a task's process."""
 
 
 class Recorder:
+    """A fake channel that records checkpoints and progress reports."""
+
     def __init__(self):
         self.saved, self.reports = [None], []
 
@@ -29,6 +31,8 @@ class Recorder:
 
 
 class InsideTest(unittest.TestCase):
+    """Tests the functions that a program calls from inside a task, such as track(), without a cluster."""
+
     def setUp(self):
         self.channel = Recorder()
         _inside.enter(self.channel)

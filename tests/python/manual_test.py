@@ -11,6 +11,8 @@ from real_cluster import ROOT, ClusterTest
 
 
 class ManualTest(ClusterTest):
+    """Runs the Python examples of the manual against a real cluster."""
+
     def test_each_example_prints_what_it_says_after_the_death_of_a_leader(self):
         (self.home / "words.txt").write_text("pear\napple\nfig\n")
         text = "".join((ROOT / "docs" / x).read_text() for x in ("reference/python.md", "guides/functions.md"))

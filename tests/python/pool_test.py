@@ -23,6 +23,7 @@ class PoolTest(ClusterTest):
     """Executors with max_workers, and what both modes have in common."""
 
     def pool(self, **options):
+        """Returns an executor that is shut down when the test ends."""
         return self.enterContext(coppice.Executor(python=sys.executable, backoff=0.01, **options))
 
     def active_tasks(self, product):

@@ -41,6 +41,8 @@ def make_certificate(folder):
 
 
 class Cluster:
+    """Real node processes in a temporary folder, which the tests share."""
+
     def __init__(self):
         self.folder = pathlib.Path(tempfile.mkdtemp(prefix="coppice-python-"))
         atexit.register(shutil.rmtree, self.folder, True)
@@ -75,6 +77,7 @@ class Cluster:
 
     @contextlib.contextmanager
     def leader_killed(self, group="shard-0"):
+        """Kills the group's leader for the duration of the block."""
         node = self.leader(group)
         node.kill()
         try:

@@ -37,6 +37,7 @@ def hold_gil(file):
 
 @worker.task("stubborn", timeout="200ms")
 def stubborn(_):
+    """Ignores SIGTERM and sleeps, so that it has to be killed."""
     signal.signal(signal.SIGTERM, signal.SIG_IGN)
     time.sleep(600)
 
@@ -58,6 +59,7 @@ def wait(file):
 
 @worker.task("resume", backoff="10ms")
 def resume(file):
+    """Logs the items of a tracked loop, and fails once at the second."""
     for x in coppice.track("abc"):
         append_line(file, x)
         assert pathlib.Path(file).read_text() != "a\nb\n"

@@ -21,6 +21,8 @@ def is_running(pid):
 
 
 class WorkerTest(ClusterTest):
+    """Tests coppice.Worker against a real cluster."""
+
     def setUp(self):
         super().setUp()
         self.worker = self.start_worker(SCRIPT, "echo", None)

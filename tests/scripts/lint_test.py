@@ -15,6 +15,7 @@ import unittest
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 MODULES = ROOT / "build/browser/node_modules"
 HALF = "inline double half_{0}(int x) {{ return 1.0 * (x / 2); }}\n".format  # bugprone-integer-division
+# Lines that pad a C++ file and have no findings.
 FILLER = "".join(f"int filler_{i}();\n" for i in range(20))
 BASE_FILES = {
     ".gitignore": "/build/\n",
@@ -38,6 +39,8 @@ BASE_FILES = {
 
 
 class LintTest(unittest.TestCase):
+    """Runs the lint script on a small git repository."""
+
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.root = self.folder / "project"

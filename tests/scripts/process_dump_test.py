@@ -28,6 +28,8 @@ def errors_of_trial(statement):
 
 
 class ProcessDump(unittest.TestCase):
+    """Tests the list of processes that a trial prints when it times out."""
+
     def test_eventually_shows_living_and_dead_processes(self):
         text = errors_of_trial("eventually(lambda: False, 'the end', 0)")
         self.assertRegex(text, r"\n  \d+ cat \[[RSD] .*\] cat\n")

@@ -34,6 +34,8 @@ PASSED = "100% tests passed, 0 tests failed out of 2"
 
 
 class Stages(unittest.TestCase):
+    """Tests how scripts/test runs its stages, with stubs for the tools that it calls."""
+
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in STUBS:

@@ -24,6 +24,8 @@ FILES = {"CMakeLists.txt": PROJECT, "empty.cpp": "", "main.cpp": "int main() { r
 
 
 class SystemHeaders(unittest.TestCase):
+    """Tests that a build notices upgraded system headers."""
+
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (self.folder / "include").mkdir()

@@ -25,6 +25,8 @@ coppice_add_test(process.kill_trial FILES tests/process/kill_trial.py COMMAND tr
 
 
 class Project(unittest.TestCase):
+    """Tests the scripts that choose and account for tests, on a small CMake project."""
+
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         for name in ("core/lease.cpp", "core/clock.cpp", "scripts/soak", "tests/core/lease_test.cpp",
@@ -90,6 +92,8 @@ class Project(unittest.TestCase):
 
 
 class Audited(unittest.TestCase):
+    """Tests the wrapper tests/support/audited."""
+
     def run_audited(self, script):
         return subprocess.run([ROOT / "tests/support/audited", "sh", "-c", script], capture_output=True, text=True)
 

@@ -23,6 +23,8 @@ def output(*words):
 
 
 class VersionTest(unittest.TestCase):
+    """Tests that the program's version and the format versions agree with VERSION."""
+
     def test_the_program_has_the_version(self):
         self.assertEqual(output(BINARY, "--version"), f"coppice {VERSION}\n")
 

@@ -25,6 +25,7 @@ public:
   }
 
 private:
+  /// The limit that the destructor restores.
   rlimit before_{};
 };
 

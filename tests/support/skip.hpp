@@ -12,6 +12,7 @@
 
 namespace coppice::test {
 
+/// Whether a test has skipped itself, which changes the exit code.
 inline bool has_skipped = false;
 
 /// Reports that a part of this test program is skipped; the rest still runs.

@@ -68,6 +68,7 @@ struct fixture : test::tls_fixture {
 
   sockaddr_in address{};
   tls::keyring_ptr keys;
+  /// The client ends of the connections that the test has opened.
   std::vector<unique_fd> dialled;
   /// The accepted connections. Only the lobby's thread may access them while
   /// the lobby is open.

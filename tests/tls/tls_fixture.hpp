@@ -19,6 +19,7 @@ namespace coppice::test {
 struct tls_fixture {
   static constexpr int64_t hour_ms = 3'600'000;
 
+  /// Returns an identity for a certificate. A client gets the role VIEWER.
   static proto::Identity who(proto::Identity::Kind kind, std::string name) {
     proto::Identity x;
     x.set_kind(kind);
@@ -50,6 +51,7 @@ struct tls_fixture {
     return tls::keyring::open(dir, false).value();
   }
 
+  /// Returns a trust row that revokes *name* until the time *until*.
   static proto::TrustRow revoking(const std::string& name, int64_t until) {
     proto::Revocation x;
     x.set_name(name);

@@ -37,6 +37,7 @@ struct fixture {
   caf::scoped_actor self{sys};
 };
 
+/// Forwards each number to *to*, increased by one.
 caf::behavior relay(caf::event_based_actor* self, const caf::actor& to) {
   return {[=](int x) { self->send(to, x + 1); }};
 }

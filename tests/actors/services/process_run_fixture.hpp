@@ -29,6 +29,7 @@ struct seen {
   std::vector<launch_command> launched;
   std::vector<proto::StopCommand> stopped;
   std::vector<proto::RenewCommand> renewed;
+  /// The status updates that the fake host has received.
   std::vector<instance_news> news;
   /// Number of requests to restore the state.
   size_t restored = 0;
@@ -167,6 +168,7 @@ struct fixture : test_coordinator_fixture<> {
     consume_messages();
   }
 
+  /// Advances the clock by *time*, one tick at a time.
   void pass(std::chrono::milliseconds time) {
     for (; time.count() > 0; time -= options.tick) {
       sched.advance_time(options.tick);
@@ -188,6 +190,7 @@ struct fixture : test_coordinator_fixture<> {
   }
 
   temp_folder folder;
+  /// Records what the fake actors have received.
   seen_ptr log = std::make_shared<seen>();
   std::shared_ptr<local_services> services = std::make_shared<local_services>();
   launcher_actor launcher;

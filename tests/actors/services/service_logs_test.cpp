@@ -42,6 +42,7 @@ struct fixture {
     return out;
   }
 
+  /// Returns the last *lines* lines of the log.
   std::string tail(uint32_t lines) {
     request.clear_marks();
     request.set_tail(lines);

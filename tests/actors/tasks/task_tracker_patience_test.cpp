@@ -23,6 +23,7 @@ struct fixture : manager_fixture {
     spec.mutable_retry()->mutable_backoff()->set_seconds(2);
   }
 
+  /// Connects a worker that asks for *free* commands.
   worker_ptr join(const std::string& node, uint32_t free) {
     auto x = make_worker(node);
     x->kinds = {"exec"};

@@ -15,6 +15,7 @@ using namespace coppice::test;
 
 namespace {
 
+/// A fixture with a temporary folder for checkpoint snapshots.
 struct snapshots {
   /// Writes a snapshot folder whose only file is called *name*.
   void write_snapshot(const std::string& name,

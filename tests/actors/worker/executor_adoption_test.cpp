@@ -42,7 +42,9 @@ struct fixture : test::executor_fixture {
     return !runs.at(key(task))->stops.empty();
   }
 
+  /// Controls the handover of commands to the node's next process.
   std::shared_ptr<handover> next = std::make_shared<handover>();
+  /// The ids that the executor has passed to `options.forget`.
   std::shared_ptr<std::vector<uint64_t>> forgotten
     = std::make_shared<std::vector<uint64_t>>();
 };

@@ -20,6 +20,7 @@ struct fixture : test::executor_fixture {
     start();
   }
 
+  /// Assigns and starts a command that has restart files.
   void begin(bool may_regenerate = true) {
     auto x = make(key(1), "exec");
     proto::TaskSpec spec;

@@ -153,6 +153,7 @@ struct keeper_fixture {
     pid_t pid;
   };
 
+  /// Returns each start of the node process so far.
   std::vector<node_start> starts() const {
     std::vector<node_start> result;
     std::istringstream in{contents("starts")};

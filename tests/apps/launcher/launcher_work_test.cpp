@@ -43,6 +43,7 @@ struct fixture : test::launcher_fixture {
     child = std::stoi(message());
   }
 
+  /// Asks the launcher to pause command 1 for *ms*.
   void pause(uint64_t ms) {
     proto::LaunchRequest request;
     request.mutable_pause()->set_id(1);

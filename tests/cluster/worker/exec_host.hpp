@@ -74,6 +74,7 @@ public:
   /// Whether a drain has reached this host. `is_drained` forbids all launches,
   /// and `is_regenerating` only those of commands that cannot be adopted.
   bool is_drained = false;
+  /// Whether the node is being regenerated: only adoptable commands may start.
   bool is_regenerating = false;
 
   // -- the launcher -----------------------------------------------------------
@@ -95,6 +96,7 @@ public:
   }
 
 private:
+  /// The state of one simulated command.
   struct command {
     worker_actions::start_run start;
     command_steps steps;
@@ -216,6 +218,7 @@ private:
 
   // -- jobs -------------------------------------------------------------------
 
+  /// Returns an error if *fails* is set.
   static std::optional<error> failure_if(bool fails) {
     if (fails)
       return error{ec::system_failure, "the job has failed"};
@@ -241,6 +244,7 @@ private:
                  });
   }
 
+  /// Reports the end of a simulated file transfer or read to the command.
   void on_job_done(command& x, command_step& step, bool fails) {
     world_.record(fails ? "job fails" : "job ends", x.start.key);
     auto failure = failed("bad_files", "the job has failed");

@@ -34,6 +34,7 @@ struct machine {
       term_grace(owner.chance.between(500ms, 5s)),
       stop_budget(owner.chance.between(6s, 20s)) {}
 
+  /// The simulation that this machine is a part of.
   world& env;
   manager leader;
   launcher processes;
@@ -41,7 +42,9 @@ struct machine {
   bool holds_exits;
   /// Whether all commands are exclusive.
   bool is_exclusive;
+  /// How long a command may take to exit after SIGTERM.
   milliseconds term_grace;
+  /// How long the node may take to stop.
   milliseconds stop_budget;
   std::vector<attempt_end> saved_ends;
   uint64_t last_launch_id = 0;
@@ -144,6 +147,7 @@ private:
     return x;
   }
 
+  /// Returns the longest time that a shutdown may take.
   milliseconds max_shutdown() const {
     return std::max(machine_.stop_budget, machine_.term_grace + 5s);
   }
@@ -175,6 +179,7 @@ private:
     });
   }
 
+  /// Ends the node process. Its commands survive if *keeps_commands* is set.
   void end(bool keeps_commands) {
     is_alive_ = false;
     open_connection_ = 0;
@@ -184,10 +189,12 @@ private:
 
   // -- rules ------------------------------------------------------------------
 
+  /// Returns whether every slot is free.
   bool has_all_slots() const {
     return pool_->taken(true) == 0 && pool_->taken(false) == 0;
   }
 
+  /// Marks all current attempts as having missed the deadline to stop.
   void mark_deadline_missed() {
     if (is_alive_)
       for (auto& [key, x] : runner_.attempts())
@@ -444,6 +451,7 @@ private:
 
   exec_host host_;
 
+  /// Collects the actions that the current event causes.
   worker_step step_;
 
   channel to_host_{world_};

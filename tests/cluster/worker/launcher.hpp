@@ -23,6 +23,7 @@ public:
 
   virtual void on_started(uint64_t id) = 0;
 
+  /// Reports that command *id* has announced a checkpoint.
   virtual void on_named(uint64_t id, uint64_t checkpoint, bool is_replay) = 0;
 
   virtual void on_exit(uint64_t id, const proto::CommandExited& how) = 0;
@@ -149,8 +150,11 @@ private:
     attempt_key key;
     /// Present while the record is kept for the next incarnation.
     std::optional<proto::AttemptNote> note;
+    /// Whether the command has restart files.
     bool resumes = false;
+    /// Whether the command saves checkpoints without being asked.
     bool saves_regularly = false;
+    /// Whether the command writes its restart files without being asked.
     bool writes_regularly = false;
     bool has_written = false;
     /// Whether the command saves when the file `checkpoint-wanted` exists.
@@ -159,6 +163,7 @@ private:
     /// Whether a running node receives the events of this process.
     bool is_watched = true;
     bool is_killed = false;
+    /// Why the command was told to stop, if it was.
     proto::Reason stop = proto::REASON_UNSPECIFIED;
     /// The newest checkpoint that the command has announced; 0 for none.
     uint64_t named = 0;
@@ -177,6 +182,7 @@ private:
     return i == processes_.end() || i->second.exit ? nullptr : &i->second;
   }
 
+  /// Checks that *key* may start: a slot is free, and its task is not running.
   void check_overlap(const attempt_key& key) {
     uint32_t running = 1;
     for (auto& [id, x] : processes_) {

@@ -200,6 +200,7 @@ private:
              && interrupted.contains(offered);
     }
 
+    /// Ends the lease, and records the attempt as interrupted.
     void lose_lease() {
       is_leased = false;
       interrupted.insert(attempt);
@@ -216,6 +217,7 @@ private:
     std::string checkpoint;
     /// The version and the data of the checkpoint that is being uploaded.
     uint32_t staged_version = 0;
+    /// The chunks received so far of the checkpoint that is being saved.
     std::string staged;
   };
 

@@ -48,6 +48,7 @@ private:
       incarnations_.emplace_back(machine_);
   }
 
+  /// Returns whether all tasks have ended and nothing runs on the node.
   bool is_settled() {
     return machine_.leader.is_done() && node().is_empty()
            && machine_.processes.empty();
@@ -76,6 +77,7 @@ private:
       node().crash();
   }
 
+  /// Makes the manager order the node to stop an attempt because of *why*.
   void order(proto::Reason why) {
     auto x = machine_.leader.order(why);
     // The next attempt may reach the node before the order that the previous

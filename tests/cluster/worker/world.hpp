@@ -72,6 +72,7 @@ public:
     return out;
   }
 
+  /// Records that attempt *to* continues the command of attempt *from*.
   void take_over(const attempt_key& from, const attempt_key& to) {
     (*this)[from].has_missed_deadline |= all_[to].has_missed_deadline;
     first_attempts_[to] = first_of(from);
@@ -80,6 +81,7 @@ public:
 private:
   std::map<attempt_key, attempt_history> all_;
 
+  /// For each adopting attempt, the attempt that started its command.
   std::map<attempt_key, attempt_key> first_attempts_;
 };
 
@@ -122,6 +124,7 @@ public:
     return chance.between(0ms, fault(150) ? slow : usual);
   }
 
+  /// Returns a new, unique checkpoint number.
   uint64_t next_checkpoint() {
     return ++checkpoints_;
   }
@@ -137,6 +140,7 @@ public:
   /// The random number generator.
   dice chance;
 
+  /// Whether random faults are injected.
   bool has_faults = true;
 
   attempt_histories history;
@@ -144,6 +148,7 @@ public:
   /// The record in each attempt folder, by the attempt that created the folder.
   std::map<attempt_key, proto::FolderRecord> records;
 
+  /// How often each kind of event has happened.
   std::map<std::string, uint64_t> counts;
 
 private:
@@ -170,6 +175,7 @@ public:
 private:
   world& world_;
 
+  /// When the last message arrives. No later one may overtake it.
   time_point last_;
 };
 

@@ -16,6 +16,7 @@ using namespace coppice;
 
 namespace {
 
+/// An option with a value that must be refused.
 struct mistake {
   std::string key;
   std::string value;
@@ -106,6 +107,7 @@ const std::vector<mistake> mistakes{
 
 const std::string job = "[jobs.a]\ncommand = 'x'\n";
 
+/// Returns the error message for a definition file that contains *text*.
 std::string error_in(const std::string& text) {
   auto file = parse_definition_file(text, "f");
   auto okay = file ? file.value().check() : file.error();

@@ -34,6 +34,8 @@ std::string diagnostics_of(const std::string& text) {
   return out;
 }
 
+/// Checks that the diagnostics for a job with *keys* start with *beginning*, or
+/// that there are none if it is empty.
 void check_job(const std::string& keys, const std::string& beginning) {
   auto diagnostics = diagnostics_of(flow_header + keys);
   CAF_CHECK_EQUAL(beginning.empty() ? diagnostics

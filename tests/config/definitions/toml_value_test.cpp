@@ -13,6 +13,7 @@ using namespace coppice;
 
 namespace {
 
+/// Returns 50,000 copies of *x*.
 std::string repeated(const std::string& x) {
   std::string out;
   for (auto i = 0; i < 50'000; ++i)

@@ -20,6 +20,7 @@ proto::Environment setup_named(const std::string& name) {
   return x;
 }
 
+/// Returns why the setup file *name* with the content *text* is refused.
 std::string refusal_of(const std::string& name, const std::string& text) {
   auto okay = check_setup_text(setup_named(name), text);
   return okay ? "" : okay.error().message;

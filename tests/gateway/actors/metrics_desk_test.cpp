@@ -49,6 +49,7 @@ struct scraper : http::exchange {
     return true;
   }
 
+  /// Returns whether the page begins with the gateway's part and has *line*.
   bool got(const std::string& line) const {
     return page.starts_with("own\n")
            && page.find('\n' + line + '\n') != page.npos;
@@ -70,6 +71,7 @@ struct fixture : test_coordinator_fixture<> {
     consume_messages();
   }
 
+  /// Starts a scrape, and returns the object that receives its page.
   std::shared_ptr<scraper> ask() {
     auto x = std::make_shared<scraper>();
     self->send(handler,
@@ -95,6 +97,7 @@ struct fixture : test_coordinator_fixture<> {
     consume_messages();
   }
 
+  /// The requests that the cluster has not answered yet.
   pending_replies open;
   std::function<void()> next_action;
   api_actor cluster;

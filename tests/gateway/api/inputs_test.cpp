@@ -12,6 +12,7 @@ using namespace coppice::test::route_calls;
 
 namespace {
 
+/// Returns a request that posts the list *files* to /v1/inputs.
 http::request input(const std::string& files, const std::string& query = "") {
   return make("POST", "/v1/inputs" + query, R"({"files":[)" + files + "]}");
 }

@@ -9,6 +9,7 @@
 
 namespace coppice::test::route_calls {
 
+/// Returns an HTTP request for a test to route.
 inline http::request make(std::string method, std::string target,
                           std::string body = {},
                           http::header_list headers = {}) {

@@ -168,6 +168,7 @@ struct route_fixture : member_fixture {
     return std::nullopt;
   }
 
+  /// The routes that the test has called.
   std::set<const api::route*> used;
 };
 

@@ -27,6 +27,7 @@ struct proxied_process : forwarder_fixture {
     what.request_timeout_ms = ms;
   }
 
+  /// Registers the service and starts the HTTP server of its node.
   void begin() {
     services->put({"svc", 0}, what);
     auto desk = std::make_shared<forward::service_desk>(services);
@@ -78,7 +79,9 @@ struct proxied_process : forwarder_fixture {
     await([this] { return what.in_flight->load() == 0; });
   }
 
+  /// Stands in for the process of the service.
   listening_socket process;
+  /// The service, as its node knows it.
   local_service what;
   std::shared_ptr<local_services> services = std::make_shared<local_services>();
   std::unique_ptr<http::server> node;

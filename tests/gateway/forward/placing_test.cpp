@@ -15,6 +15,7 @@ scripted_server::script responds_with(const std::string& name) {
   return [name](const raw_request&) { return raw_answer{plain(name), false}; };
 }
 
+/// Adds to *row* a ready instance that is served by *at*.
 void add_place(proto::ServiceRow& row, uint32_t instance, uint64_t epoch,
                const scripted_server& at) {
   auto& x = *row.add_places();

@@ -28,6 +28,7 @@ struct fixture : forwarder_fixture {
     server.reset();
   }
 
+  /// Waits for the next entry of the access log, and removes it.
   http::access_entry next() {
     await([&] {
       std::lock_guard guard{mutex};

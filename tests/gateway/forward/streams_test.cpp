@@ -21,10 +21,12 @@ const std::string handshake = "Connection: keep-alive, Upgrade\r\n"
                               "Upgrade: websocket\r\n"
                               "Sec-WebSocket-Key: key\r\n\r\n";
 
+/// The response that accepts a WebSocket handshake.
 const std::string switching = "HTTP/1.1 101 Switching Protocols\r\n"
                               "Connection: Upgrade\r\nUpgrade: websocket\r\n"
                               "Sec-WebSocket-Accept: proof\r\n\r\n";
 
+/// The WebSocket frame that tells a client that the service restarts.
 const std::string restart{forward::restart_frame};
 
 open_stream open_websocket(proxied_process& x) {

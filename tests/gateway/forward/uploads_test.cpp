@@ -24,6 +24,7 @@ void begin_with_limit(proxied_process& x, uint64_t max_body) {
   x.begin();
 }
 
+/// Returns the end of a request head that announces a body of *n* bytes.
 std::string with_length(size_t n) {
   return "Content-Length: " + std::to_string(n) + "\r\n\r\n";
 }

@@ -42,6 +42,7 @@ struct fixture {
     return found->target.value().name + ' ' + found->target.value().rest;
   }
 
+  /// Returns the headers that a service receives for a request with *xs*.
   static http::header_list forwarded(http::header_list xs, bool at_public_port,
                                      bool is_by_host = false) {
     http::request x{"GET", "/", std::move(xs), {}};

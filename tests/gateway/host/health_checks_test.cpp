@@ -25,6 +25,7 @@ struct fixture : forwarder_fixture {
     what.health_interval_ms = 10;
   }
 
+  /// Points the service at *process*, and waits until it counts as healthy.
   void watch(const scripted_server& process) {
     what.port = process.port();
     services->put({"svc", 0}, what);
@@ -35,6 +36,7 @@ struct fixture : forwarder_fixture {
     return services->findings_of({{"svc", 0}, 3});
   }
 
+  /// The service whose health is checked.
   local_service what;
   std::shared_ptr<local_services> services = std::make_shared<local_services>();
   std::unique_ptr<http::server> node;

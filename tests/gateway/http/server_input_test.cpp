@@ -23,6 +23,7 @@ struct input_fixture : server_fixture {
     };
   }
 
+  /// Returns the head of a PUT request with a body of *length* bytes.
   static std::string put(size_t length) {
     return "PUT /keep HTTP/1.1\r\nHost: x\r\nContent-Length: "
            + std::to_string(length) + "\r\n\r\n";

@@ -39,10 +39,12 @@ struct fixture {
     CAF_CHECK_EQUAL(found, value);
   }
 
+  /// The data from which the metrics are rendered.
   api::cluster_metric_data numbers;
   size_t max_subjects = api::max_metric_subjects;
 };
 
+/// Returns a reply that lists the cluster group and one shard.
 proto::Reply groups(const std::string& cluster, const std::string& shard) {
   return from<proto::Reply>(
     R"({"shards": {"shards": [{"group": "cluster", "leader": ")" + cluster

@@ -44,6 +44,7 @@ struct fixture : test::run_fixture {
     settle();
   }
 
+  /// Returns whether a retry with --latest is refused with *why* in the error.
   bool refuses(const proto::TaskRef& id, const std::string& why) const {
     auto planned = plan_latest(id, {chain("new")});
     return !planned && planned.error().message.find(why) != std::string::npos;

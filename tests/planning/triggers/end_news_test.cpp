@@ -26,6 +26,7 @@ struct run_end_fixture : trigger_fixture {
     define(trigger("ops/alert", "failed:*"));
   }
 
+  /// Returns the report that a run of the flow *name* has ended in *state*.
   proto::RunEnd end_of(const std::string& name, proto::TaskState state) const {
     proto::RunEnd x;
     x.set_id("3.1.13");
@@ -52,6 +53,7 @@ struct run_end_fixture : trigger_fixture {
     return planned.events;
   }
 
+  /// Returns the record of the last run of *name*.
   proto::LastRun last(const std::string& name = "etl/nightly") const {
     return cluster.read([&](const table_view& view) {
       return get_last_run(view, definition_kind::trigger, name)

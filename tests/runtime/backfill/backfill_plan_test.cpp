@@ -60,6 +60,7 @@ struct fixture {
     return out;
   }
 
+  /// Returns D (different parameters), U (unfinished), O (OK) or F (failed).
   static char letter_of(const earlier_run& x) {
     if (!x.other_parameter.empty())
       return 'D';
@@ -68,6 +69,7 @@ struct fixture {
     return x.run.summary().state() == proto::SUCCEEDED ? 'O' : 'F';
   }
 
+  /// Records that the run requested by *x* has ended with *outcome*.
   void record(const proto::StartFlowRequest& x, proto::TaskState outcome) {
     CAF_REQUIRE(!runs.contains(x.idempotency_key()));
     auto spec = start_flow(flow, x.parameters(),

@@ -12,6 +12,7 @@ using namespace coppice;
 
 namespace {
 
+/// Returns a trigger that starts *flow* on a schedule.
 proto::Trigger timed(const std::string& name, const std::string& flow = "p/f") {
   proto::Trigger x;
   x.set_name(name);

@@ -24,6 +24,7 @@ struct saturated_cluster : test::simulated_placement {
     };
   }
 
+  /// Adds a product with *share*, and submits 40 tasks for it.
   void add(const resources& size, int64_t takes_ms, uint32_t share = 1) {
     auto product = ++products;
     limits[product].set_share(share);

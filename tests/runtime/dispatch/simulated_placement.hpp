@@ -138,6 +138,7 @@ public:
 private:
   /// A connection between a node and a leader.
   struct link {
+    /// Counts reconnects. A message from an earlier connection is dropped.
     uint64_t serial = 0;
     worker_credit credit{};
     /// The number of the last assignment that the node has received.
@@ -158,8 +159,10 @@ private:
     uint64_t term = 0;
     bool is_dispatch_scheduled = false;
     bool is_demand_scheduled = false;
+    /// The leader dispatches nothing before this time.
     int64_t dispatch_from_ms = 0;
     memory_queue queue;
+    /// The id of the task class for each task size.
     std::map<resources, uint32_t> classes;
   };
 

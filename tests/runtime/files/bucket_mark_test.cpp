@@ -24,6 +24,7 @@ std::string write_mark(proto::FilesHead& x, uint64_t random) {
   return name;
 }
 
+/// Returns how many marks in *bucket* belong to another cluster.
 size_t foreign(const std::vector<std::string>& bucket,
                const proto::FilesHead& x, int64_t now_ms) {
   return sort_marks(bucket, x, 1, now_ms).foreign.size();

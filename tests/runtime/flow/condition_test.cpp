@@ -34,6 +34,8 @@ std::string outcome(const std::string& text,
   return !found ? found.error().message : found.value() ? "yes" : "no";
 }
 
+/// Checks that the outcome of each condition in *texts* contains *part*, or
+/// equals it if *part* is at most three characters.
 void expect(const std::string& part, const std::vector<std::string>& texts) {
   for (auto& text : texts) {
     auto actual = outcome(text);

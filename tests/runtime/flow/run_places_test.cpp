@@ -16,7 +16,9 @@ struct fixture {
     aut.enqueue_run(one, b);
   }
 
+  /// The object under test.
   run_places aut;
+  /// A limit of one run at a time.
   run_places::limit one{"p/f", 1};
   task_id a{1, 1, 1};
   task_id b{1, 1, 2};

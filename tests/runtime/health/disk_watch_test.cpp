@@ -11,11 +11,13 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture {
+  /// Simulates a synced write by the group *who* that lasts *takes*.
   void write(std::chrono::milliseconds takes, const char* who = "shard-0") {
     aut.begin_write(who, now);
     aut.end_write(who, true, now += takes);
   }
 
+  /// The object under test.
   disk_watch aut;
   disk_watch::time_point now;
 };

@@ -31,8 +31,10 @@ struct fixture {
              now);
   }
 
+  /// Numbers the incarnations and list versions.
   uint64_t counter = 0;
   node_list::time_point now{1'000h};
+  /// The object under test.
   std::optional<node_list> aut{std::in_place,
                                node_table{"blue", {}, {1, 0}, {}},
                                health_limits{3s}, brake_limits{}, now};

@@ -23,12 +23,14 @@ struct fixture {
     return {{"w", 7}, state, cause, {}, {}, seen.wall_ms - ago.count()};
   }
 
+  /// Returns the effective silence of node *x*, last heard *unheard* ago.
   silence weigh(std::chrono::milliseconds unheard, const node_entry& x) {
     seen.unheard = unheard;
     return effective_silence(seen, &x, limits);
   }
 
   patience_limits limits;
+  /// What the leader has observed of the node's silence.
   observed_silence seen{7, 0ms, false, 1'800'000'000'000, 5'000'000};
 };
 

@@ -16,11 +16,13 @@ namespace {
 
 using micros = sliced_link::time;
 
+/// The id of the actor that sends the pings.
 constexpr uint64_t pinger = 999;
 
 /// Simulates both ends of a link on a virtual clock. The network between them
 /// has an unbounded queue.
 struct network_path {
+  /// One end of the simulated connection.
   struct end {
     sliced_link link;
     micros clock_ahead;
@@ -76,6 +78,7 @@ struct network_path {
     x.output.clear();
   }
 
+  /// Checks and counts a frame that has arrived at *x*.
   void take(end& x, const std::string& frame) {
     auto head = frame.empty() ? frame_header{frame_kind::heartbeat}
                               : frame_header::read(frame);
@@ -135,6 +138,7 @@ struct network_path {
   std::array<end, 2> ends{{{sliced_link{frame_guard::side::dialled}, 0h},
                            {sliced_link{frame_guard::side::accepted}, 700h}}};
   std::multimap<micros, std::pair<size_t, std::string>> packets;
+  /// The sequence number of the last message sent.
   uint64_t number = 0;
   micros max_ping_delay{};
   bool are_frames_intact = true;

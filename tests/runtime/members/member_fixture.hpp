@@ -39,6 +39,7 @@ struct member_fixture {
 
   static constexpr std::array products{"vision", "vision", "text"};
 
+  /// Returns whether the scope *x* covers an object that belongs to *whose*.
   static bool reaches(reach x, object_owner whose) {
     return x == reach::anything || (x == reach::products && whose != foreign)
            || (x == reach::own && whose == own);
@@ -97,6 +98,7 @@ struct member_fixture {
     return named.has_value();
   }
 
+  /// Returns whether the caller may use *xs* if they belong to `owners[i]`.
   bool may_use(const named_objects& xs, size_t i) const {
     proto::Task task;
     task.set_owner(owners.at(i));

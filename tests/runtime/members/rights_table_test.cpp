@@ -24,6 +24,7 @@ struct rights_row {
   /// The lowest role, apart from MEMBER, that may send the request.
   /// TOKEN_ROLE_UNKNOWN means that only nodes may send it.
   proto::TokenRole min_role;
+  /// Whose objects a member may use with this request.
   reach member = reach::nothing;
   /// The request as JSON, with the placeholders of `member_fixture::fill`.
   const char* body = "{}";

@@ -62,6 +62,7 @@ struct fixture : test::scripted_cluster {
     CAF_CHECK(has_ended);
   }
 
+  /// Opens a reader that follows the output of task *n*.
   void follow(uint64_t n) {
     open({.name = id_of(n), .follow = follow_mode::task});
   }
@@ -69,7 +70,9 @@ struct fixture : test::scripted_cluster {
   std::optional<output_reader> reader;
   bool has_ended = false;
   std::string failure;
+  /// The last remark that the reader has made.
   std::string remark;
+  /// The sum of the delays that the reader has asked for.
   std::chrono::milliseconds paused{0};
 };
 

@@ -23,6 +23,7 @@ constexpr auto page
     "heap_bytes{area=\"heap 5\n"
     "idle +Inf";
 
+/// Returns the value of *metric* in `page` as text, or the error.
 std::string read(const std::string& metric) {
   auto selector = parse_metric(metric);
   if (!selector)

@@ -11,6 +11,7 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture {
+  /// Advances the clock by *time*, and polls the watch every 500 ms.
   void pass(std::chrono::milliseconds time, bool is_awaited) {
     for (; time > 0ms; time -= 500ms)
       watch.look(now += 500ms, signs, is_awaited);
@@ -18,6 +19,7 @@ struct fixture {
 
   hang_watch watch;
   hang_watch::time_point now{1h};
+  /// How many signs of life the process has given.
   uint64_t signs = 0;
 };
 

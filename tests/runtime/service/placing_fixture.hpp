@@ -39,6 +39,7 @@ struct placing_fixture {
     return x;
   }
 
+  /// Tells the planner the state of a node.
   void learn(const node_entry& x) {
     planner->hosts.learn(x);
   }
@@ -50,6 +51,7 @@ struct placing_fixture {
     poll(node);
   }
 
+  /// Tells the planner that *node* has gone, and is in *state*.
   void end(const std::string& node, node_state state,
            down_cause cause = down_cause::none) {
     auto x = entry(node, alive[node]);
@@ -156,6 +158,7 @@ struct placing_fixture {
     }
   }
 
+  /// Returns the placement of instance *i* of the service at index *row*.
   const proto::ServicePlace& place(size_t row = 0, int i = 0) {
     static const proto::ServicePlace nothing;
     return rows.at(row).places_size() > i ? rows.at(row).places(i) : nothing;
@@ -170,11 +173,13 @@ struct placing_fixture {
   std::optional<service_planner> planner;
   std::vector<proto::ServiceRow> rows;
   std::set<std::string> dropped;
+  /// The incarnation of each node that is up.
   std::map<std::string, uint64_t> alive;
   std::map<std::string, proto::ServiceStatus> reports;
   std::map<std::string, std::vector<std::string>> labels;
   uint64_t version = 1;
   uint64_t list_version_counter = 0;
+  /// How many commands the planner has proposed.
   int commands = 0;
   /// The capacity that each node reports. Absent to simulate an older version.
   std::optional<proto::Room> room;

@@ -20,11 +20,13 @@ struct fixture {
       movable{{{product, 1, ++sequence}, 1}, worker, size});
   }
 
+  /// Runs *n* tasks of *product*.
   void fill(uint32_t product, int n) {
     while (n-- > 0)
       run(product);
   }
 
+  /// Returns the resources that no attempt uses.
   resources idle() const {
     auto out = total;
     for (auto& x : attempts)
@@ -32,6 +34,7 @@ struct fixture {
     return out;
   }
 
+  /// Returns the preemptions that are planned to meet *need*.
   std::vector<planned_preemption> plan(const unmet_demand& need) {
     holdings held;
     for (auto& x : attempts)

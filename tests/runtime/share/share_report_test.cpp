@@ -13,6 +13,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
+/// Returns the reply of `coppice explain` for a task with the share *x*.
 proto::ExplainReply explained(const fair_share_info& x) {
   proto::ExplainReply out;
   out.add_lines("busy");

@@ -26,6 +26,7 @@ std::string work_of(const std::string& json) {
   return to_json(x);
 }
 
+/// Returns the key of an option in *exec* that needs a missing one, or "".
 std::string unmet_in(const std::string& exec) {
   auto* field = find_unmet_requirement(spec_from(R"({"exec":)" + exec + "}"));
   return field == nullptr ? "" : std::string{field->key};

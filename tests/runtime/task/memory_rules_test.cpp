@@ -10,6 +10,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
+/// Returns the report of a command that exited with these memory peaks.
 proto::CommandExited exited(uint64_t measured, uint64_t largest_process) {
   proto::CommandExited x;
   x.set_peak_bytes(measured);

@@ -46,6 +46,7 @@ struct fixture {
     };
   }
 
+  /// Returns the current definitions of the flows and the trigger.
   definition_list latest() const {
     definition_list out;
     *out.Add()->mutable_flow() = outer;
@@ -54,6 +55,7 @@ struct fixture {
     return out;
   }
 
+  /// Returns whether there is a warning that the run's flow has changed.
   bool warns() const {
     proto::RunOrigin x;
     x.set_flow(run.flow().flow().name());
@@ -61,6 +63,7 @@ struct fixture {
     return !warn_of_change(x, latest()).empty();
   }
 
+  /// Returns whether a retry with --latest is refused because of *why*.
   bool refuses(const std::string& why) const {
     auto made = renew_run(run, latest());
     return !made
@@ -68,6 +71,7 @@ struct fixture {
                 == why + "; start a new run, or retry without --latest";
   }
 
+  /// Returns the run as a retry with --latest would make it.
   proto::FlowRun renewed() const {
     auto made = renew_run(run, latest());
     CAF_REQUIRE(made);

@@ -9,6 +9,7 @@ using namespace coppice;
 
 namespace {
 
+/// Returns a trigger that starts *flow* after a run of *ended*.
 proto::Trigger after(const std::string& name, const std::string& ended,
                      const std::string& flow) {
   proto::Trigger x;

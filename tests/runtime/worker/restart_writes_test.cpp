@@ -22,6 +22,7 @@ struct fixture {
     return found;
   }
 
+  /// Simulates a write of the file "state" that ends after *time*.
   void write_after(std::chrono::seconds time,
                    std::vector<std::string> others = {}) {
     pass(time - 1s, others);

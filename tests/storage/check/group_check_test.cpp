@@ -62,6 +62,7 @@ struct fixture {
     unwrap(log->write(x));
   }
 
+  /// Applies *f* to the tables, and flushes them to disk.
   void change(const tables::apply_fun& f) {
     unwrap(store->apply(f, {{store->applied() + 1, 1}, {}}));
     unwrap(store->flush_now());

@@ -19,12 +19,14 @@ using namespace coppice;
 
 namespace {
 
+/// A Raft replica that receives random messages from its peers.
 struct fuzzed_replica {
   explicit fuzzed_replica(uint64_t seed) : random(seed) {
     options.id = 1;
     options.voters = {1, 2, 3};
   }
 
+  /// Returns a random number below *limit*.
   uint64_t below(uint64_t limit) {
     return random() % limit;
   }
@@ -37,6 +39,7 @@ struct fuzzed_replica {
     return below(2) == 0 ? x : x + 2 - std::min(below(5), x + 2);
   }
 
+  /// Returns a random log position near the end of the log.
   log_position position() {
     return {near(disk_last), near(term)};
   }
@@ -117,8 +120,10 @@ struct fuzzed_replica {
   replica_options options;
   test::simulated_disk disk;
   replica::time_point now{std::chrono::hours{1}};
+  /// The replica under test.
   std::optional<replica> aut;
   uint64_t term = 1;
+  /// The index of the replica's last log entry.
   uint64_t disk_last = 1;
 };
 

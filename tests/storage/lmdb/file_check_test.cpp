@@ -23,6 +23,7 @@ namespace {
 
 using rows = std::map<std::string, std::string>;
 
+/// The first format version that has checksums.
 constexpr uint32_t with_checksums = 2;
 
 struct fixture {
@@ -98,10 +99,12 @@ struct fixture {
     return done ? out : to_string(done.error().code);
   }
 
+  /// Checks the folder for damage, and returns the findings.
   file_findings check(const check_step& step = {}) const {
     return check_folder(dir, with_checksums, step).value();
   }
 
+  /// Returns the message about the damage that a check finds, or "".
   std::string damage() const {
     auto why = check().damage();
     return why ? why->message : "";

@@ -39,6 +39,7 @@ public:
 
   // -- what users do ----------------------------------------------------------
 
+  /// Returns the spec of a service with *n* instances of *program*.
   static proto::ServiceSpec web(const std::string& program, uint32_t n = 1,
                                 bool overlap = false) {
     proto::ServiceSpec x;
@@ -183,6 +184,7 @@ public:
 
   struct host {
     node_entry entry;
+    /// Whether the node's version supports deploys.
     bool knows_deploys = true;
     std::map<instance_key, process> processes;
   };
@@ -215,6 +217,7 @@ private:
     return x.age >= 1s ? proto::SERVICE_READY : proto::SERVICE_STARTING;
   }
 
+  /// Starts and stops the processes of *node* as *rows* demand.
   void follow(host& node, const proto::ServicesReply& rows) {
     std::map<instance_key, hosted_instance> has;
     for (auto& [key, x] : node.processes)

@@ -20,17 +20,20 @@ struct fixture : deploy_world {
     boot("b");
   }
 
+  /// Waits for the deploy, and returns whether it succeeded.
   bool succeeds() {
     auto progress = wait();
     text = progress.text;
     return progress.state == deploy_progress::state_type::done;
   }
 
+  /// Applies *spec*, and returns whether its deploy succeeds.
   bool deploys(const proto::ServiceSpec& spec) {
     CAF_REQUIRE(!apply(spec).has_error());
     return succeeds();
   }
 
+  /// Deploys *spec* as the starting point, and resets the measurements.
   void begin_with(const proto::ServiceSpec& spec) {
     CAF_REQUIRE(deploys(spec));
     min_serving = serving().size();

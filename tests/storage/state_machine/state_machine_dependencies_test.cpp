@@ -38,6 +38,7 @@ struct fixture : test::machine {
     ids->Add(to_string(key(id)));
   }
 
+  /// Submits a task that depends on *id* with the condition *needs*.
   proto::TaskRef after(const proto::TaskRef& id, proto::RunIf needs) {
     proto::TaskSpec spec;
     add(spec, id, needs);
@@ -53,6 +54,7 @@ struct fixture : test::machine {
     finish(id, row(id).attempt(), state);
   }
 
+  /// Pauses the task, or resumes it if *resumes* is set.
   void hold(const proto::TaskRef& id, bool resumes) {
     proto::Command command;
     *command.mutable_hold()->add_ids() = id;
@@ -60,17 +62,20 @@ struct fixture : test::machine {
     run(command);
   }
 
+  /// Returns whether the tables hold any dependency.
   bool has_edges() {
     return read([](auto& view) { return has_any_dependency(view); });
   }
 };
 
+/// Every condition that a dependency can have.
 constexpr proto::RunIf all_needs[]
   = {proto::ALL_SUCCEEDED, proto::ALL_ENDED, proto::ANY_FAILED};
 
 constexpr proto::TaskState all_ends[]
   = {proto::SUCCEEDED, proto::FAILED, proto::CANCELLED};
 
+/// Returns whether a dependency in *state* meets the condition *needs*.
 bool allows(proto::TaskState state, proto::RunIf needs) {
   return state == proto::SUCCEEDED
            ? needs != proto::ANY_FAILED

@@ -82,6 +82,7 @@ struct fixture : test::machine {
     CAF_REQUIRE(leased.granted());
   }
 
+  /// Ends the attempt with a failure because of *why*.
   void end(proto::Reason why) {
     end(failure(why));
   }

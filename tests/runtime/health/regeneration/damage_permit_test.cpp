@@ -35,6 +35,7 @@ struct fixture : test::wear::fixture {
     return review();
   }
 
+  /// The object under test.
   damage_permit aut;
   int64_t now_ms = 1'000'000;
 };

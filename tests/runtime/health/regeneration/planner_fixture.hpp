@@ -48,10 +48,12 @@ struct fixture {
     return x;
   }
 
+  /// Makes *node* report vitals that call for a regeneration.
   void wear_node(const std::string& node) {
     *about(node).add_vitals() = worn();
   }
 
+  /// Makes an instance of *service* report vitals that call for a regeneration.
   void wear_instance(const std::string& node, const std::string& service) {
     auto& x = *about(node).add_instances();
     x.set_service(service);
