@@ -105,8 +105,8 @@ std::string sign(const key& by, std::string_view text) {
   return out;
 }
 
-bool is_signed(const key& by, std::string_view text,
-               std::string_view signature) {
+bool is_valid_signature(const key& by, std::string_view text,
+                        std::string_view signature) {
   auto work = owned<EVP_MD_CTX_free>(EVP_MD_CTX_new());
   auto is_valid
     = by

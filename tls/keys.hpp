@@ -35,8 +35,8 @@ std::string digest(std::string_view x);
 
 std::string sign(const key& by, std::string_view text);
 
-bool is_signed(const key& by, std::string_view text,
-               std::string_view signature);
+bool is_valid_signature(const key& by, std::string_view text,
+                        std::string_view signature);
 
 bool is_same_key(const key& x, const key& y);
 

@@ -65,8 +65,9 @@ public:
 
 private:
   result<> count_tasks() {
-    auto tasks = tasks_option(options_, 1);
-    auto gpus = tasks ? gpus_option(options_, tasks.value()) : tasks.error();
+    auto tasks = parse_task_count(options_, 1);
+    auto gpus
+      = tasks ? parse_gpu_options(options_, tasks.value()) : tasks.error();
     if (!gpus)
       return gpus.error();
     out_.gpus = gpus.value();
@@ -75,7 +76,7 @@ private:
                                       {"cpus-per-gpu", 0},
                                       {"mincpus", 1}};
     for (auto& [name, value] : n) {
-      auto count = count_option(options_, name, value);
+      auto count = parse_count_option(options_, name, value);
       if (!count)
         return count.error();
       value = count.value();
@@ -277,8 +278,9 @@ error invalid_option(const std::string& name) {
   return {ec::invalid_argument, "Invalid --" + name + " specification"};
 }
 
-result<uint32_t> count_option(const parsed_options& options,
-                              const std::string& name, uint32_t fallback) {
+result<uint32_t> parse_count_option(const parsed_options& options,
+                                    const std::string& name,
+                                    uint32_t fallback) {
   if (!options.has(name))
     return fallback;
   auto count = parse_number(options.text(name), 1'000'000).value_or(0);
@@ -287,7 +289,8 @@ result<uint32_t> count_option(const parsed_options& options,
   return static_cast<uint32_t>(count);
 }
 
-result<gpu_request> gpus_option(const parsed_options& options, uint32_t tasks) {
+result<gpu_request> parse_gpu_options(const parsed_options& options,
+                                      uint32_t tasks) {
   gpu_request out;
   for (const std::string name :
        {"gres", "gpus", "gpus-per-node", "gpus-per-task"}) {
@@ -307,17 +310,17 @@ result<gpu_request> gpus_option(const parsed_options& options, uint32_t tasks) {
   return out;
 }
 
-result<uint32_t> tasks_option(const parsed_options& options,
-                              uint32_t fallback) {
+result<uint32_t> parse_task_count(const parsed_options& options,
+                                  uint32_t fallback) {
   auto range = options.text("nodes", "1");
   auto nodes = parse_number(range.substr(0, range.find('-')));
   if (!nodes || *nodes == 0)
     return invalid_option("nodes");
   if (*nodes > 1)
     return needs_several_nodes("--nodes is " + std::to_string(*nodes));
-  auto per_node = count_option(options, "ntasks-per-node", 0);
+  auto per_node = parse_count_option(options, "ntasks-per-node", 0);
   auto tasks
-    = per_node ? count_option(
+    = per_node ? parse_count_option(
         options, "ntasks", per_node.value() > 0 ? per_node.value() : fallback)
                : per_node;
   if (tasks && per_node.value() > 0 && tasks.value() > per_node.value())

@@ -35,15 +35,17 @@ std::string label_of(const proto::Node& x, std::string_view key);
 
 /// Parses the option *name*, whose value is a positive number.
 /// @returns *fallback* if the option was not given.
-result<uint32_t> count_option(const parsed_options& options,
-                              const std::string& name, uint32_t fallback);
+result<uint32_t> parse_count_option(const parsed_options& options,
+                                    const std::string& name, uint32_t fallback);
 
 /// Returns the GPUs that *options* ask for, for all of *tasks*.
-result<gpu_request> gpus_option(const parsed_options& options, uint32_t tasks);
+result<gpu_request> parse_gpu_options(const parsed_options& options,
+                                      uint32_t tasks);
 
 /// Returns the number of tasks that *options* ask for, or else *fallback*.
 /// @returns `conflict` if they need several nodes.
-result<uint32_t> tasks_option(const parsed_options& options, uint32_t fallback);
+result<uint32_t> parse_task_count(const parsed_options& options,
+                                  uint32_t fallback);
 
 /// Translates the options for resources and placement.
 /// @returns `invalid_argument` for a wrong value, and `conflict` if no single

@@ -41,7 +41,7 @@ result<> plan_gpus(parsed_options options, const variables& job,
   if (auto inherited = value_in(job, "SLURM_GPUS_PER_TASK");
       !asks && !inherited.empty() && !job.contains("SLURM_STEP_ID"))
     options.given.emplace_back("gpus-per-task", inherited);
-  auto gpus = gpus_option(options, out.tasks);
+  auto gpus = parse_gpu_options(options, out.tasks);
   if (!gpus)
     return gpus.error();
   out.gpus = gpus.value().count;
@@ -77,15 +77,16 @@ result<step_plan> plan_step(const parsed_options& options,
   out.job_cpus = count_in_variable(job, "SLURM_CPUS_ON_NODE", 1);
   // A step inside a step would wait for its own processors.
   out.overlaps = options.has("overlap") || job.contains("SLURM_STEP_ID");
-  auto tasks = tasks_option(options, count_in_variable(job, "SLURM_NTASKS", 1));
+  auto tasks
+    = parse_task_count(options, count_in_variable(job, "SLURM_NTASKS", 1));
   if (!tasks)
     return tasks.error();
   out.tasks = std::max(tasks.value(), 1u);
   auto inherited = count_in_variable(job, "SLURM_CPUS_PER_TASK", 1);
-  auto each = count_option(options, "cpus-per-task",
-                           uint64_t{inherited} * out.tasks <= out.job_cpus
-                             ? std::max(inherited, 1u)
-                             : 1);
+  auto each = parse_count_option(options, "cpus-per-task",
+                                 uint64_t{inherited} * out.tasks <= out.job_cpus
+                                   ? std::max(inherited, 1u)
+                                   : 1);
   auto limit = parse_time_limit(options.text("time", "0"));
   if (!each || !limit)
     return each ? invalid_option("time") : each.error();

@@ -69,7 +69,7 @@ void service_planner::settle_overlaps(look& x) {
     auto has_passed
       = !x.is_on_trial(*next)
         || (x.row.spec().sticky()
-            && has_been_ready(x, *next, min_healthy_of(x.row.spec())));
+            && has_been_ready(x, *next, min_healthy_time_of(x.row.spec())));
     if (!is_current)
       mark_instance_leaving(*next);
     else if (has_passed && has_been_ready(x, *next, retry_.handover))

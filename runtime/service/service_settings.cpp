@@ -54,12 +54,12 @@ milliseconds hang_timeout_of(const proto::ServiceSpec& x) {
   return std::max(milliseconds{30'000}, 2 * request_timeout_of(x));
 }
 
-milliseconds min_healthy_of(const proto::ServiceSpec& x) {
+milliseconds min_healthy_time_of(const proto::ServiceSpec& x) {
   return milliseconds{x.has_min_healthy_ms() ? x.min_healthy_ms() : 10'000};
 }
 
 milliseconds unhealthy_timeout_of(const proto::ServiceSpec& x) {
-  return std::max(min_healthy_of(x), milliseconds{10'000});
+  return std::max(min_healthy_time_of(x), milliseconds{10'000});
 }
 
 milliseconds drain_of(const proto::ServiceSpec& x) {

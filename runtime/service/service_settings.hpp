@@ -19,7 +19,7 @@ std::chrono::milliseconds start_timeout_of(const proto::ServiceSpec& x);
 /// @returns 0 if its processes never count as hung.
 std::chrono::milliseconds hang_timeout_of(const proto::ServiceSpec& x);
 
-std::chrono::milliseconds min_healthy_of(const proto::ServiceSpec& x);
+std::chrono::milliseconds min_healthy_time_of(const proto::ServiceSpec& x);
 
 /// Returns the total time for which an instance of a new revision may be
 /// unhealthy before the deploy fails.

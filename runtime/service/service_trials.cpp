@@ -39,7 +39,7 @@ void service_planner::prove(look& x) {
     if (is_new_and_unhealthy(place))
       place.clear_is_proven();
     else if (is_new(place) && !any_is_unhealthy && seen.tried_since
-             && x.now >= *seen.tried_since + min_healthy_of(x.row.spec()))
+             && x.now >= *seen.tried_since + min_healthy_time_of(x.row.spec()))
       place.set_is_proven(true);
   }
 }

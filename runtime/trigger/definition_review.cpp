@@ -107,7 +107,7 @@ check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs,
 
 result<> check_fixed_split(const proto::FlowJob& x) {
   if (file_in_split(x).starts_with('/'))
-    return error{ec::invalid_argument, split_reads_no_file};
+    return error{ec::invalid_argument, split_from_file_error};
   if (x.split().find("{{") != std::string::npos)
     return ok();
   auto split = parse_split(x.split());
@@ -234,7 +234,7 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   });
   warn_of_conditions("when", x.when(), out);
   if (!file_in_split(x).empty())
-    out.emplace_back(split_reads_no_file);
+    out.emplace_back(split_from_file_error);
   for (auto& [name, text] : x.task().exec().env())
     if (!x.task().exec().script().empty() && flow.parameters().contains(name)
         && text.find("{{") == text.npos)

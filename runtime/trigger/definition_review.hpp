@@ -40,7 +40,7 @@ std::vector<std::string> warnings_of_stored(const proto::Trigger& x);
 /// nothing.
 std::string_view file_in_split(const proto::FlowJob& x);
 
-inline constexpr auto split_reads_no_file
+inline constexpr auto split_from_file_error
   = "split: a flow cannot read a file; let an earlier job run 'coppice result "
     "\"$(cat FILE)\"', and write split = \"{{JOB.result}}\", or put a single "
     "item in a list";

@@ -123,7 +123,8 @@ private:
     if (format == out_.meta.end() || format->second.size() != sizeof(uint32_t))
       return damaged_file_error("its format is missing");
     auto number = read_big_endian<uint32_t>(format->second, 0);
-    if (auto row = out_.meta.find(mark_row_key); row != out_.meta.end())
+    if (auto row = out_.meta.find(checksum_mark_row_key);
+        row != out_.meta.end())
       if (std::string_view x = row->second; x.size() > row_checksum_bytes)
         mark_ = decode_checksum_mark(x.substr(row_checksum_bytes))
                   .value_or(checksum_mark{});

@@ -75,7 +75,7 @@ result<bool> lmdb_env::add_checksums() {
 result<> lmdb_env::load_mark(lmdb_txn& txn) const {
   if (impl_->meta == 0 || impl_->options.checksums_from == 0)
     return ok();
-  auto row = txn.get(impl_->meta, mark_row_key);
+  auto row = txn.get(impl_->meta, checksum_mark_row_key);
   if (row && !row.value())
     return ok();
   auto mark = row ? decode_checksum_mark(*row.value()) : std::nullopt;
@@ -126,7 +126,7 @@ result<> lmdb_env::advance_mark(lmdb_txn& txn) const {
   for (auto& x : batch.rows)
     if (auto done = txn.put(x.table, x.key, x.value); !done)
       return done;
-  return txn.put(impl_->meta, mark_row_key, encode(mark));
+  return txn.put(impl_->meta, checksum_mark_row_key, encode(mark));
 }
 
 } // namespace coppice

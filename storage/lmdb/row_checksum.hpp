@@ -21,7 +21,7 @@ inline constexpr size_t row_checksum_bytes = 6;
 /// The table that every environment has, and its rows about the environment.
 inline constexpr std::string_view meta_table_name = "meta";
 inline constexpr std::string_view format_row_key = "format";
-inline constexpr std::string_view mark_row_key = "checksums";
+inline constexpr std::string_view checksum_mark_row_key = "checksums";
 
 /// A named table of an environment.
 struct lmdb_table {
@@ -69,8 +69,9 @@ struct checksum_mark {
   /// Returns whether the row with the key *row* in *where* has checksums.
   bool covers(const lmdb_table& where, std::string_view row) const noexcept {
     // Older versions must be able to read the format, to refuse it.
-    if (where.is_meta && (row == format_row_key || row == mark_row_key))
-      return row == mark_row_key;
+    if (where.is_meta
+        && (row == format_row_key || row == checksum_mark_row_key))
+      return row == checksum_mark_row_key;
     return is_complete
            || (where.name == table ? where.is_before(row, key)
                                    : where.name < table);

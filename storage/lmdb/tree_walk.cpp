@@ -61,7 +61,7 @@ error page_reader::bad_page(uint64_t number, const char* what) const {
                          "page " + std::to_string(number) + ' ' + what);
 }
 
-error page_reader::bad_count() const {
+error page_reader::wrong_row_count_error() const {
   return file_is_damaged(file_->name, "a table has the wrong number of rows");
 }
 
@@ -86,7 +86,7 @@ result<std::optional<std::string>> tree_walk::run(std::string_view from,
   // The table changes between steps, so only a complete walk can check the row
   // count.
   if (from.empty() && !rest_ && rows_ != tree_.rows)
-    return pages_->bad_count();
+    return pages_->wrong_row_count_error();
   return std::move(rest_);
 }
 

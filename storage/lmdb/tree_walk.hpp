@@ -34,7 +34,7 @@ public:
 
   error bad_page(uint64_t number, const char* what) const;
 
-  error bad_count() const;
+  error wrong_row_count_error() const;
 
 private:
   result<std::string> read(uint64_t number, size_t bytes) const;

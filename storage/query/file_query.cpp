@@ -109,9 +109,10 @@ proto::SweepFilesReply list_objects(const table_view& view,
          get_chunk_files(view, x.chunks_after(), max_message_objects))
       *out.add_objects() = std::move(row);
   auto& named = x.find();
-  for (auto& id : !x.loose_after().empty()
-                    ? get_loose_ids(view, x.loose_after(), max_message_objects)
-                    : std::vector<std::string>{named.begin(), named.end()})
+  for (auto& id :
+       !x.loose_after().empty()
+         ? get_parentless_object_ids(view, x.loose_after(), max_message_objects)
+         : std::vector<std::string>{named.begin(), named.end()})
     if (auto row = get_object(view, id))
       *out.add_objects() = std::move(*row);
   return out;

@@ -112,8 +112,9 @@ void put_object_data(table_view& view, std::string_view id,
     view.put(table::file_data, id, data);
 }
 
-std::vector<std::string> get_loose_ids(const table_view& view,
-                                       std::string_view after, size_t limit) {
+std::vector<std::string> get_parentless_object_ids(const table_view& view,
+                                                   std::string_view after,
+                                                   size_t limit) {
   std::vector<std::string> out;
   table_cursor cursor{view, table::file_loose};
   for (auto row = cursor.seek(std::string{after} + '\0');

@@ -63,8 +63,9 @@ void put_object_data(table_view& view, std::string_view id,
                      std::string_view data);
 
 /// Returns the ids of up to *limit* objects without parents, after *after*.
-std::vector<std::string> get_loose_ids(const table_view& view,
-                                       std::string_view after, size_t limit);
+std::vector<std::string> get_parentless_object_ids(const table_view& view,
+                                                   std::string_view after,
+                                                   size_t limit);
 
 /// Adds a chunk file to the table of chunk files if *is_there*; otherwise
 /// removes it.

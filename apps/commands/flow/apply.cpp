@@ -122,7 +122,7 @@ result<> check_split_files(const definition_file& x) {
         if (auto file = file_in_split(job);
             !file.empty() && is_regular_file(base / file, ignored))
           return x.locate(
-            usage_error("jobs." + job.name() + '.' + split_reads_no_file));
+            usage_error("jobs." + job.name() + '.' + split_from_file_error));
   return ok();
 }
 
