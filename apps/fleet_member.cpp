@@ -50,7 +50,7 @@ result<> enter_fleet(const node_config& x) {
   auto own = enrol_in_fleet(x, {});
   if (!own && own.error().code == ec::unreachable) {
     log::print(log::level::warn, "coppice node: " + own.error().message
-                                   + "; it keeps trying for up to two minutes");
+                                   + "; retrying for up to two minutes");
     constexpr node_config::ms join_timeout = std::chrono::minutes{2};
     own = enrol_in_fleet(x, x.worker.lifetime.count() > 0
                               ? std::min(join_timeout, x.worker.lifetime / 2)
@@ -87,9 +87,9 @@ void leave_fleet(const node_config& x) {
   if (!has_unstored_outputs(x))
     return remove_folder(home_of(x));
   remove_folder(x.tls_folder());
-  log::print(log::level::warn,
-             "coppice node: " + home_of(x).string()
-               + " stays, because it has outputs that are not stored");
+  log::print(log::level::warn, "coppice node: " + home_of(x).string()
+                                 + " was not deleted, because it contains task "
+                                   "outputs that have not been uploaded");
 }
 
 } // namespace coppice

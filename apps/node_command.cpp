@@ -218,9 +218,9 @@ void check_own_port(node_config& x) {
     if (manager.node == x.node.id
         && manager.address.port != x.node.advertise.port
         && manager.address.port != x.node.listen.port)
-      x.doubts.push_back(x.where("node.listen") + ": the other managers dial "
-                         + to_string(manager.address)
-                         + ", which has another port");
+      x.doubts.push_back(
+        x.where("node.listen") + ": the other managers connect to "
+        + to_string(manager.address) + ", which has another port");
 }
 
 void print_help() {

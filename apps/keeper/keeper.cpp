@@ -152,7 +152,7 @@ private:
     if (!hand_over_)
       return;
     if (launcher_.keeps() && !next_adopts_())
-      give_up_commands("the next program cannot adopt them");
+      give_up_commands("the new version of the program cannot take them over");
     // The next program blocks the signals again.
     signals_.undo();
     auto why
@@ -332,7 +332,7 @@ private:
       return;
     stopping_ = true;
     keeper_log("info",
-               "stops the node: " + to_string(process_exit{number, true}));
+               "stopping the node: " + to_string(process_exit{number, true}));
     notify_service_manager("STOPPING=1");
     // Nobody would serve the connections that wait.
     http_.reset();
@@ -347,7 +347,7 @@ private:
     stop_deadline_.reset();
     if (node_end_ || node_ <= 0)
       return;
-    keeper_log("warn", std::string{"kills the node: it "} + why);
+    keeper_log("warn", std::string{"killing the node: it "} + why);
     kill(node_, SIGKILL);
   }
 
@@ -427,7 +427,7 @@ private:
 
   void give_up_commands(const std::string& why) {
     if (launcher_.keeps())
-      keeper_log("warn", "kills the commands of the node: " + why);
+      keeper_log("warn", "killing the commands of the node: " + why);
     launcher_.end();
   }
 
@@ -441,8 +441,10 @@ private:
   }
 
   int gave_up(const restart_decision& x) {
-    keeper_log(x.exit_code == 0 ? "info" : "error",
-               (x.exit_code == 0 ? "ends: node " : "gives up: ") + x.reason);
+    keeper_log(
+      x.exit_code == 0 ? "info" : "error",
+      (x.exit_code == 0 ? "exiting: node " : "not restarting the node: ")
+        + x.reason);
     return x.exit_code;
   }
 
@@ -450,7 +452,7 @@ private:
     auto when = x.delay.count() == 0
                   ? std::string{"at once"}
                   : "in " + std::to_string(x.delay.count()) + " ms";
-    keeper_log("info", "restarts the node " + when + ": " + x.reason);
+    keeper_log("info", "restarting the node " + when + ": " + x.reason);
   }
 
   /// Waits for *delay*, or until the keeper is told to stop.

@@ -85,7 +85,7 @@ void keeper_launcher::await_clearance() {
     wait_(deadline);
   if (pid_ <= 0 || keeps_)
     return;
-  keeper_log("warn", "kills the launcher: it does not stop");
+  keeper_log("warn", "killing the launcher: it does not stop");
   kill(pid_, SIGKILL);
   ended();
 }
@@ -103,10 +103,10 @@ void keeper_launcher::kill_leftover_processes() {
   while (auto pending = describe_pending(left)) {
     auto waited = steady_clock::now() - begin;
     if (waited >= timeouts_.warning && !std::exchange(warned, true))
-      keeper_log("warn", "waits for " + *pending);
+      keeper_log("warn", "waiting for " + *pending);
     auto is_stopping = wait_(steady_clock::now() + 5ms);
     if (waited >= (is_stopping ? timeouts_.warning : timeouts_.killed)) {
-      keeper_log("error", "stops waiting for " + *pending);
+      keeper_log("error", "no longer waiting for " + *pending);
       break;
     }
     left = kill_descendants();
@@ -123,7 +123,7 @@ keeper_launcher::describe_pending(const survivors& left) const {
              + ", which was killed but does not end: it may hang on a disk or "
                "a network";
   if (left.is_incomplete)
-    return "processes that it cannot find in /proc, and so cannot kill";
+    return "processes that are not visible in /proc, and so cannot be killed";
   return std::nullopt;
 }
 

@@ -96,7 +96,8 @@ std::optional<error> ask_program(const program_call& x, const char* command,
   if (failed == EAGAIN || failed == ENOMEM)
     return error{ec::system_failure, std::strerror(failed)};
   if (failed != 0)
-    return error{ec::invalid_argument, x.path + " does not run here"};
+    return error{ec::invalid_argument,
+                 x.path + " cannot be executed on this machine"};
   auto answer = read_answer(from.get());
   kill(child, SIGKILL); // It has ended, or takes too long.
   auto status = 0;
@@ -114,7 +115,8 @@ std::optional<error> ask_program(const program_call& x, const char* command,
   if (std::string_view who = "coppice node: "; said.starts_with(who))
     said.erase(0, who.size());
   return error{ec::invalid_argument,
-               said.empty() ? x.path + " does not run here" : said};
+               said.empty() ? x.path + " cannot be executed on this machine"
+                            : said};
 }
 
 std::string write(const keeper_estate& x) {

@@ -71,7 +71,7 @@ result<> claim_control_group() {
   };
   auto members = read_file(group / "cgroup.procs");
   if (!members || members.value() != std::to_string(getpid()) + '\n')
-    return refusal("it has other processes, too");
+    return refusal("the group also contains other processes");
   auto own = group / node_group;
   if ((mkdir(own.c_str(), 0755) != 0 && errno != EEXIST)
       || !write_control_file(own / "cgroup.procs", "0")

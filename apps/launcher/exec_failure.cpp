@@ -76,8 +76,7 @@ std::string describe_exec_failure(const program_search& x, int number) {
     if (program.find(' ') != std::string::npos)
       return said
              + "no program has this name, including the blanks: write each "
-               "word as an argument of its own, without quotes around all of "
-               "them";
+               "word as a separate argument, without quotes around all of them";
     if (program.find('/') == std::string::npos
         && path.find('$') != std::string::npos)
       return said + "it is not in PATH, which is " + in_quotes(path)

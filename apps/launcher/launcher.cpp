@@ -204,8 +204,9 @@ private:
       execl(program.c_str(), "coppice", launcher_word, resume_flag,
             number.c_str(), nullptr);
     log::print(log::level::warn,
-               fmt::format("{}: stays the former program: {}", launcher_name,
-                           std::strerror(errno)));
+               fmt::format("{}: cannot switch to the new program, so the old "
+                           "version keeps running: {}",
+                           launcher_name, std::strerror(errno)));
     set_inheritable(all, false);
     commands_.resume_without_exec();
   }

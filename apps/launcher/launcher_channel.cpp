@@ -42,7 +42,7 @@ std::vector<proto::LaunchRequest> launcher_channel::receive() {
     if (!frame
         || !x.ParseFromArray(frame.value()->data(),
                              static_cast<int>(frame.value()->size()))) {
-      distrust("the node sent garbage");
+      distrust("the node sent a malformed message");
       return result;
     }
     result.push_back(std::move(x));

@@ -295,7 +295,7 @@ CAF_TEST(a node that starts with hardly any room is no crash either) {
   while (!holds_within(is_up, std::chrono::milliseconds{700}))
     disk.give_back(4'096);
   // A new term may need a new page. Nothing else may end the node.
-  auto restarts = logged("restarts the node");
+  auto restarts = logged("restarting the node");
   CAF_CHECK_LESS_OR_EQUAL(restarts, logged("cannot start: storage_failure"));
   CAF_CHECK_EQUAL(logged("; crash "), 0);
   disk.make_room();

@@ -89,8 +89,8 @@ CAF_TEST(a killed process that does not end is waited for only once) {
   CAF_CHECK_EQUAL(keeper.wait(), 0);
   if (!is_traced)
     return test::skip_part("this machine does not allow ptrace");
-  CAF_CHECK(has_logged("warn [keeper] waits for process"));
-  CAF_CHECK(has_logged("error [keeper] stops waiting for process "
+  CAF_CHECK(has_logged("warn [keeper] waiting for process"));
+  CAF_CHECK(has_logged("error [keeper] no longer waiting for process "
                        + std::to_string(command)));
   waitpid(command, nullptr, 0);
 }
@@ -108,7 +108,7 @@ CAF_TEST(the wait for children that cannot be listed ends) {
     return 0;
   }};
   CAF_CHECK_EQUAL(keeper.wait(), 0);
-  CAF_CHECK(has_logged("stops waiting for processes that it cannot find"));
+  CAF_CHECK(has_logged("no longer waiting for processes that are not visible"));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -92,8 +92,8 @@ CAF_TEST(a keeper gives up after too many crashes) {
   auto keeper = keep([](auto&) { return 70; });
   CAF_CHECK_EQUAL(keeper->wait(), 1);
   CAF_CHECK_EQUAL(starts().size(), 3u);
-  CAF_CHECK(has_logged("error [keeper] gives up: exit code 70; crash 3 within"
-                       " 600 s is above the limit"));
+  CAF_CHECK(has_logged("error [keeper] not restarting the node: exit code 70;"
+                       " crash 3 within 600 s is above the limit"));
 }
 
 CAF_TEST(a stop is handed to the node) {
@@ -117,7 +117,7 @@ CAF_TEST(what nohup ignores ends no node) {
   for (auto x : {SIGHUP, SIGINT, SIGTERM})
     keeper->signal(x);
   CAF_CHECK_EQUAL(keeper->wait(), 0);
-  CAF_CHECK(has_logged("stops the node: signal 15"));
+  CAF_CHECK(has_logged("stopping the node: signal 15"));
 }
 
 CAF_TEST(clients wait for the next incarnation and for none after a stop) {
@@ -163,7 +163,7 @@ CAF_TEST(a node that does not stop is killed) {
   keeper->signal(SIGTERM);
   CAF_CHECK_EQUAL(keeper->wait(), 1);
   CAF_CHECK(!test::is_alive(node));
-  CAF_CHECK(has_logged("kills the node: it does not stop"));
+  CAF_CHECK(has_logged("killing the node: it does not stop"));
 }
 
 CAF_TEST(a stop ends the pause before a restart) {
@@ -209,7 +209,7 @@ CAF_TEST(the next incarnation is clean also after the launcher died) {
   start_number(2);
   CAF_CHECK(!test::is_alive(node));
   CAF_CHECK_EQUAL(contents("report"), "dead\ndead\ndead\n");
-  CAF_CHECK(has_logged("kills the node: it cannot run without a launcher"));
+  CAF_CHECK(has_logged("killing the node: it cannot run without a launcher"));
   keeper->signal(SIGTERM);
   CAF_CHECK_EQUAL(keeper->wait(), 0);
 }

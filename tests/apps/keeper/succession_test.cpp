@@ -38,8 +38,9 @@ CAF_TEST(a program that cannot run takes nothing over) {
                   "node --check --config n.conf: is wrong");
   CAF_CHECK_EQUAL(refuse("echo a doubt >&2; echo the reason >&2; exit 2"),
                   "the reason");
-  CAF_CHECK(refuse("exit 3").ends_with("does not run here"));
-  CAF_CHECK(hand_over({"/nonesuch", {}}, {}).message.ends_with("run here"));
+  CAF_CHECK(refuse("exit 3").ends_with("cannot be executed on this machine"));
+  CAF_CHECK(
+    hand_over({"/nonesuch", {}}, {}).message.ends_with("on this machine"));
 }
 
 CAF_TEST(who inherits gets what was left and nobody else does) {

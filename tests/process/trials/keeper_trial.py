@@ -94,7 +94,7 @@ def run(args, folder):
     ways = [trial.kill_launcher, trial.regenerate, trial.kill_launcher, trial.kill_node]
     seconds = [trial.restart(ways[i % len(ways)]) for i in range(args.restarts)]
     code = trial.node.stop()
-    timeouts = [x for x in trial.node.log().splitlines() if "[keeper] waits for" in x or "does not stop" in x]
+    timeouts = [x for x in trial.node.log().splitlines() if "[keeper] waiting for" in x or "does not stop" in x]
     summary = f"{len(seconds)} restarts, the slowest in {max(seconds):.1f} s; the keeper ended with exit code {code}"
     print(*timeouts, summary, sep="\n")
     return code == 0 and not timeouts
