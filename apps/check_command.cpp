@@ -109,17 +109,18 @@ int check_backup(const fs::path& file) {
                    [&](auto& x) { return from.read_chunk(x); });
   if (!from.header().without_files())
     return code | of_chunks;
-  std::printf("it was made with --without-files\n");
+  std::printf("the backup was made with --without-files\n");
   return code;
 }
 
 void print_check_help() {
   std::printf(
-    "Reads all of a backup, or all groups in the data folder of a stopped\n"
-    "manager, and prints a line for each group: whole, or what is damaged.\n"
-    "Names the tasks whose stored files are missing. Changes nothing.\n\n"
+    "Verifies a backup, or the data folder of a stopped manager, without\n"
+    "changing it. Prints one line per replication group: 'whole' if it is\n"
+    "intact, or else what is damaged. Also lists the tasks whose stored files\n"
+    "are missing.\n\n"
     "Usage: coppice check PATH\n\n"
-    "Exit codes: 0 all is whole; 1 something is damaged, or the file is no\n"
+    "Exit codes: 0 no damage; 1 something is damaged, or the file is not a\n"
     "backup that this version can restore; 2 wrong usage, or PATH cannot be\n"
     "checked.\n\n"
     "Example: coppice check /backup/coppice-Mon\n");

@@ -229,22 +229,22 @@ void describe(const backup_file& from) {
 }
 
 void describe(const remains& from) {
-  std::printf("what one manager had, %s; what the others had acknowledged "
-              "without it\nis lost, and they are refused from now on\n",
-              count(from.group_names().size(), "group").c_str());
+  std::printf(
+    "the data of one manager, %s; changes that only the other managers\n"
+    "had are lost, and those managers are refused from now on\n",
+    count(from.group_names().size(), "group").c_str());
 }
 
 void report(const node_config& config, const restore_counts& counts) {
-  std::printf(
-    "%s restored to %s: %llu not ended, of which %llu were being tried "
-    "and start again\n",
-    count(counts.tasks, "task").c_str(),
-    printable(config.data.dir.string()).c_str(),
-    static_cast<unsigned long long>(counts.unfinished),
-    static_cast<unsigned long long>(counts.interrupted));
+  std::printf("%s restored to %s: %llu not ended, of which %llu were running "
+              "and will start again\n",
+              count(counts.tasks, "task").c_str(),
+              printable(config.data.dir.string()).c_str(),
+              static_cast<unsigned long long>(counts.unfinished),
+              static_cast<unsigned long long>(counts.interrupted));
   if (config.cluster.managers.size() > 1)
-    std::printf("node %s begins the cluster; start the other managers with "
-                "empty data folders, they are taken in\n",
+    std::printf("node %s starts the new cluster; start the other managers with "
+                "empty data folders, and they will join it\n",
                 config.node.id.c_str());
 }
 
@@ -256,9 +256,10 @@ void print_restore_help() {
     "and no manager of the former cluster may still run. Restore on one\n"
     "manager only: start the others in cluster.managers with empty data\n"
     "folders, and they join it.\n\n"
-    "FILE is a backup. If the other managers are lost for good, it can also\n"
-    "be the former data folder of the one that is left, which is only read.\n"
-    "What the others acknowledged without that manager is lost.\n\n"
+    "FILE is a backup. If all managers but one are permanently lost, FILE can\n"
+    "also be the old data folder of the surviving manager; it is not "
+    "modified.\n"
+    "Changes that had not reached that manager are lost.\n\n"
     "Usage: coppice restore FILE --config CONF [--SECTION.KEY=VALUE ...]\n\n"
     "CONF and the options are those of 'coppice node'; see its --help.\n\n"
     "Exit codes: 0 restored; 2 wrong usage or configuration, or the backup or\n"
@@ -299,9 +300,9 @@ int run_restore_command(const std::vector<std::string>& args) {
   if (!config)
     return refuse_restore(config.error().message);
   if (!config.value().node.roles.manager)
-    return refuse_restore(
-      config.value().where("node.roles")
-      + ": this node is not a manager, and only managers have a state");
+    return refuse_restore(config.value().where("node.roles")
+                          + ": this node is not a manager, and only managers "
+                            "store the cluster's state");
   std::error_code ignored;
   if (fs::is_directory(x.file, ignored)) {
     if (!fs::is_directory(x.file / groups_folder_name, ignored))

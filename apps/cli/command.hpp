@@ -30,7 +30,8 @@ enum class exit_code : int {
 
 /// Help text of the option `--stale`.
 inline constexpr auto stale_help
-  = "answer from the connected manager's copy; works without a leader";
+  = "read the connected manager's local state, which may be out of date; works "
+    "without a leader";
 
 /// A terminal, or what is used in its place.
 struct screen {

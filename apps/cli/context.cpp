@@ -103,14 +103,15 @@ void context::note_age(const proto::Reply& reply) {
     return;
   err << "coppice: ";
   if (reply.age_ms() == 0)
-    err << "as the leader has it";
+    err << "up to date with the leader";
   else if (reply.age_ms() < 0)
-    err << "old: this manager has not heard from a leader since it started";
+    err << "possibly outdated: this manager has not heard from a leader since "
+           "it started";
   else
     err << "as of "
         << format_duration(std::chrono::milliseconds{reply.age_ms()})
         << " ago, when this manager was last known to be up to date";
-  err << "; without the progress of running tasks" << std::endl;
+  err << "; the progress of running tasks is not shown" << std::endl;
 }
 
 exit_code context::complain_of_silence(const error& why) {

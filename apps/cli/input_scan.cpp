@@ -55,7 +55,8 @@ void shorten_warnings(std::vector<std::string>& xs) {
   auto more = xs.size() - std::min(xs.size(), max_input_warnings);
   xs.resize(xs.size() - more);
   if (more > 0)
-    xs.back() += "; " + std::to_string(more) + " more are like these";
+    xs.back()
+      += "; " + std::to_string(more) + " similar warnings are not shown";
 }
 
 } // namespace
@@ -103,8 +104,8 @@ result<file_scan> scan_input(const std::string& path,
     scan_warnings.push_back(
       "the input " + in_quotes(path) + " has files that .gitignore names: "
       + some_names({gitignored_names.begin(), gitignored_names.end()})
-      + "; leave them out with --gitignore, or say what to leave "
-        "out in a .coppiceignore, which may be empty");
+      + "; leave them out with --gitignore, or list what to leave out in a "
+        ".coppiceignore, which may be empty");
   if (has_ignored && std::ranges::all_of(out.value().files, [](auto& x) {
         return x.entry.kind() == proto::FileEntry::FOLDER;
       }))
@@ -129,11 +130,13 @@ std::string warning_for_exclude(const std::string& pattern,
              "folder";
   if (pattern.starts_with('!'))
     return about
-           + " is for a name that begins with '!'; exceptions work only in "
-             ".coppiceignore and with --exclude-from";
+           + " matches only names that begin with '!'; negated patterns work "
+             "only in .coppiceignore and with --exclude-from";
   if (pattern.find_first_of(",|") != pattern.npos
       && !exists(base / tidy_path(pattern), ignored))
-    return about + " is one pattern; give each by itself";
+    return about
+           + " is read as a single pattern; write a separate exclude for each "
+             "pattern";
   return {};
 }
 

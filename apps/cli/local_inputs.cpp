@@ -50,7 +50,7 @@ void warn_of_grown_files(context& ctx, const std::vector<scanned_file>& xs) {
                                  && ::stat(x.from.c_str(), &file_info) == 0
                                  && file_info.st_size > x.stamp.size)
       ctx.complain("warning: " + quote(x.entry.path())
-                   + " has grown meanwhile; the task gets its first "
+                   + " grew while it was being sent; the task gets its first "
                    + std::to_string(x.stamp.size) + " bytes");
 }
 
@@ -67,7 +67,8 @@ result<> check_flattened(const proto::TaskFiles& x,
           return usage_error("input: " + quote(first) + " and "
                              + quote(y.path()) + " would both be "
                              + quote(source.name)
-                             + "; name a folder above them");
+                             + " in the task's folder; use a folder that "
+                               "contains both as the input");
   return ok();
 }
 

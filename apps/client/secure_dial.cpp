@@ -176,7 +176,7 @@ dial_securely(const client_options& options, const host_port& target,
     return nullptr;
   if (speaks_no_tls)
     why = {ec::unreachable,
-           "it speaks no TLS, and this client has the credential "
+           "the node does not use TLS, but this client has the credential "
              + options.credential.string()};
   return error{why.code, "no cluster reached at " + to_string(target) + ": "
                            + why.message};

@@ -50,11 +50,11 @@ std::vector<command_group> command_groups() {
      {run_command_info, submit_command_info, cancel_command_info,
       pause_command_info, resume_command_info, change_command_info,
       retry_command_info}},
-    {"Follow them",
+    {"Monitor tasks",
      {status_command_info, tasks_command_info, task_command_info,
       watch_command_info, explain_command_info, logs_command_info,
       files_command_info, get_command_info}},
-    {"Look into a running task",
+    {"Access a running task",
      {exec_command_info, signal_command_info, forward_command_info}},
     {"Flows, triggers and services",
      {apply_command_info, flow_command_info, trigger_command_info,
@@ -62,7 +62,7 @@ std::vector<command_group> command_groups() {
     {"Inside a task",
      {progress_command_info, stage_command_info, checkpoint_command_info,
       result_command_info}},
-    {"People and their shares",
+    {"Users, access and fair shares",
      {tls_command_info, login_command_info, member_command_info,
       token_command_info, products_command_info, product_command_info,
       usage_command_info}},
@@ -72,7 +72,7 @@ std::vector<command_group> command_groups() {
       forget_command_info, stop_command_info, events_command_info,
       managers_command_info, manager_command_info, shards_command_info,
       backup_command_info}},
-    {"Look into a node",
+    {"Debug a node",
      {shell_command_info, tree_command_info, top_command_info,
       inspect_command_info, trace_command_info, restart_command_info,
       kill_command_info, send_command_info, log_command_info}},
@@ -86,10 +86,10 @@ po::options_description options_of(const command& x) {
   if (x.remote)
     result.add_options()(
       x.own_c ? "connect" : "connect,c", text_value("HOST:PORT[,...]"),
-      "one or more managers of the cluster (default: "
-      "$COPPICE_ADDRESS, those that you have joined, or 127.0.0.1:7401)")(
+      "one or more managers of the cluster (default: $COPPICE_ADDRESS, the "
+      "managers saved by 'coppice tls join', or 127.0.0.1:7401)")(
       "patience", text_value("TIME"),
-      "how long to try to connect at first (default 4s); a lost connection is "
+      "timeout for the first connection (default 4s); a lost connection is "
       "retried for at least 60s");
   result.add_options()("help,h", "show this help");
   if (x.short_help != nullptr)
@@ -304,7 +304,7 @@ std::string command_overview() {
       << "Usage: coppice COMMAND [options]\n\nOn the machine of a node:\n";
   add("node", "start a node from its config file");
   add("restore", "create a node's data folder from a backup");
-  add("check", "look for damage in a backup or a data folder");
+  add("check", "check a backup or a data folder for damage");
   for (auto& group : command_groups()) {
     out << "\n" << group.purpose << ":\n";
     for (auto& x : group.commands)
@@ -315,10 +315,10 @@ std::string command_overview() {
   out << "\nID is a task (1.1.42), a job or piece of one (1.1.42/price/5), or "
          "the\n"
          "last run of a flow or trigger (etl/nightly, etl/nightly/price).";
-  out
-    << "\n'coppice COMMAND --help' explains a command. The pages in docs/ are\n"
-       "installed in share/doc/coppice, by the package below /usr.\n"
-    << exit_codes;
+  out << "\n"
+         "'coppice COMMAND --help' explains a command. The manual (docs/) is\n"
+         "installed in share/doc/coppice; the package puts that under /usr.\n"
+      << exit_codes;
   return out.str();
 }
 

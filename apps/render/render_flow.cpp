@@ -51,7 +51,7 @@ const char* rule_text(proto::RunIf x) {
     case proto::ANY_FAILED:
       return "if one failed";
     case proto::ALL_ENDED:
-      return "whatever became of them";
+      return "whatever their outcome";
     case proto::ALWAYS:
       return "always";
     default:

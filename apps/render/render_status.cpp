@@ -71,17 +71,17 @@ std::string render_status(const proto::Status& x, unix_ms now, size_t columns) {
   out += "\n";
   auto fails = [](auto& item) { return item.failed() > 0; };
   if (is_leaderless(x))
-    out += "What runs, waits or has ended is not known at the moment.\n";
+    out += "Task counts are unavailable, because there is no leader.\n";
   else if (std::none_of(x.work().begin(), x.work().end(), has_tasks))
-    out += "No known work runs, waits, or has ended in the last 24 "
-           "hours.\n";
+    out += "No tasks are known to be running, waiting, or to have ended in the "
+           "last 24 hours.\n";
   else
-    out += render_work(x) + "What has ended counts for 24 hours.\n";
+    out += render_work(x) + "Counts of ended tasks cover the last 24 hours.\n";
   if (x.has_failures() || std::any_of(x.work().begin(), x.work().end(), fails))
     out += "Which tasks failed: coppice tasks --failed --since 24h\n";
   if (x.sleeping() > 0)
     out += std::to_string(x.sleeping())
-           + " more are paused or wait for their time.\n";
+           + " more are paused or scheduled for later.\n";
   out += render_fleets(x.fleets());
   if (x.next().empty())
     return out;

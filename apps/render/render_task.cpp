@@ -103,7 +103,7 @@ void add_usage(page& out, const proto::Pieces& x) {
 }
 
 std::string person_text(const std::string& name) {
-  return printable(name) + (name.ends_with('?') ? " (not proven)" : "");
+  return printable(name) + (name.ends_with('?') ? " (not authenticated)" : "");
 }
 
 void add_actions(page& out, const proto::Task& x) {
@@ -112,7 +112,7 @@ void add_actions(page& out, const proto::Task& x) {
   constexpr auto shown_accesses = 3;
   if (accesses > shown_accesses)
     out.add("accessed", std::to_string(accesses - shown_accesses)
-                          + " earlier uses are in --json");
+                          + " earlier accesses are listed with --json");
   for (auto& y : x.actions()) {
     auto verb = proto::TaskAction::Kind_Name(y.kind());
     if ((y.by().empty() && y.what().empty())
@@ -199,7 +199,7 @@ std::string attempt_error(const proto::Attempt& x) {
     out += (out.empty() ? "" : "; ") + std::string{"checkpoint refused: "}
            + x.checkpoint_refused();
   if (x.fell_back())
-    out += "; the task fell back to its checkpoint before";
+    out += "; the task fell back to its previous checkpoint";
   return out;
 }
 

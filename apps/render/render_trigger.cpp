@@ -75,7 +75,7 @@ std::string nodes_text(const proto::FiringsReply::Item& x) {
               + (node.note().empty() ? "" : ", " + node.note());
   }
   for (auto& node : x.silent())
-    others += "; " + node + ": nothing heard";
+    others += "; " + node + ": no report";
   return std::to_string(succeeded) + " of " + std::to_string(x.expected())
          + (x.expected() == 1 ? " node" : " nodes") + others;
 }

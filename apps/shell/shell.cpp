@@ -33,7 +33,7 @@ namespace {
 constexpr auto own_help
   = "The shell also has:\n"
     "  ls [PATH]      list the parts of a node\n"
-    "  cd [PATH]      go to a part; the paths of other commands start there\n"
+    "  cd [PATH]      go to a part; later paths are relative to it\n"
     "  connect NODE   go to another node\n"
     "  exit           leave the shell, like Ctrl-D\n";
 

@@ -252,7 +252,7 @@ CAF_TEST(the last of three managers begins a cluster of its own) {
   auto config = (x.folder.path() / (last.name() + ".conf")).string();
   auto done = run_coppice({"restore", former, "--config", config});
   CAF_CHECK_EQUAL(done.err, "");
-  CAF_CHECK(contains(done.out, "is lost"));
+  CAF_CHECK(contains(done.out, "are lost"));
   for (auto& node : x.nodes)
     node->start();
   auto again = x.connect_to_all();

@@ -177,7 +177,7 @@ CAF_TEST(a manager that was restored has what was acknowledged before) {
   auto said = restore(config_of(manager));
   CAF_MESSAGE(said.out << said.err);
   CAF_CHECK_EQUAL(said.code, 0);
-  CAF_CHECK(contains(said.out, "being tried"));
+  CAF_CHECK(contains(said.out, "were running"));
   // Repeating a restore by mistake is refused.
   CAF_CHECK_EQUAL(restore(config_of(manager)).code, 2);
   manager.start();

@@ -41,7 +41,7 @@ struct fixture : stored_data {
                     .out;
     for (std::string name :
          {"bank/night", "shop/receipt", "ops/wide", "ops/paused", "holidays"})
-      CAF_CHECK(output.find(name + " is as it was") != std::string::npos);
+      CAF_CHECK(output.find(name + " is unchanged") != std::string::npos);
     CAF_CHECK(
       prints({"trigger", "show", "ops/paused", "--json"}, R"("paused":true)"));
   }

@@ -105,7 +105,7 @@ exit_code exec_in_task(context& ctx, proto::AttachRequest request) {
 
 void declare_exec(boost::program_options::options_description& x) {
   x.add_options()("no-terminal,T",
-                  "give the command pipes, although you are at a terminal");
+                  "do not allocate a terminal for the command; use pipes");
 }
 
 result<action> prepare_exec(const arguments& args) {
@@ -138,16 +138,16 @@ result<action> prepare_exec(const arguments& args) {
 
 const command exec_command_info{
   .name = "exec",
-  .brief = "run a command, or a shell, beside a running task",
+  .brief = "run a command or a shell inside a running task",
   .synopsis = "[options] ID [-- COMMAND [ARGUMENT...]]",
-  .text = "It runs on the task's node and in its folder, with its variables, "
-          "user and\n"
-          "container, and ends with the attempt. Unlike other commands, it "
-          "exits with\n"
-          "the status of COMMAND, or with 125 if Coppice fails.\n"
-          "\n"
-          "Example: coppice exec 1.1.42\n"
-          "         coppice exec 1.1.42 -- tail -n 5 train.log\n",
+  .text
+  = "Runs COMMAND, or a shell, on the task's node, with the task's folder,\n"
+    "environment variables, user and container. The command is stopped when\n"
+    "the task's attempt ends. Unlike other commands, 'exec' exits with the\n"
+    "status of COMMAND, or with 125 if Coppice fails.\n"
+    "\n"
+    "Example: coppice exec 1.1.42\n"
+    "         coppice exec 1.1.42 -- tail -n 5 train.log\n",
   .declare = declare_exec,
   .prepare = prepare_exec,
   .takes_command = true,

@@ -238,9 +238,9 @@ exit_code forward_port(context& ctx, forward_options order) {
 }
 
 void declare_forward(boost::program_options::options_description& x) {
-  x.add_options()(
-    "local", text_value("PORT"),
-    "port on this machine (default: the same one, or any if that is taken)");
+  x.add_options()("local", text_value("PORT"),
+                  "local port to listen on (default: the same as the remote "
+                  "port, or any free port if that is in use)");
 }
 
 result<action> prepare_forward(const arguments& args) {
@@ -275,10 +275,10 @@ const command forward_command_info{
   .brief = "make a port of a task or service reachable on this machine",
   .synopsis = "[options] ID PORT | SERVICE [PORT]",
   .text
-  = "Prints an address on loopback, and serves it until you press Ctrl-C or "
-    "the\n"
-    "task has ended. It reaches only ports on which the task's own processes\n"
-    "listen, and follows the task to its next attempt.\n"
+  = "Prints a local (loopback) address and forwards its connections, until\n"
+    "you press Ctrl-C or the task ends. Only ports on which the task's own\n"
+    "processes listen can be reached. If the task restarts, forwarding\n"
+    "continues to its next attempt.\n"
     "\n"
     "Example: coppice forward 1.1.42 8888\n"
     "         coppice forward plots\n",

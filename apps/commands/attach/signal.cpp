@@ -12,9 +12,8 @@ namespace coppice {
 namespace {
 
 void declare_signal(boost::program_options::options_description& x) {
-  x.add_options()(
-    "group",
-    "send it to all processes of the command, and not only to the first");
+  x.add_options()("group", "send the signal to all processes of the command, "
+                           "not only to the main process");
 }
 
 result<action> prepare_signal(const arguments& args) {
@@ -47,10 +46,9 @@ const command signal_command_info{
   .brief = "send a signal to the command of a running task",
   .synopsis = "[options] ID SIGNAL",
   .text
-  = "A command that dies of the signal has failed, and may be retried. If a\n"
-    "script starts the program that should get the signal, use --group, or "
-    "let\n"
-    "the script start it with exec.\n"
+  = "If the signal kills the command, the attempt fails and the task may be\n"
+    "retried. To signal a program that a script has started, use --group, or\n"
+    "start the program with exec in the script.\n"
     "\n"
     "Example: coppice signal 1.1.42 USR1\n",
   .declare = declare_signal,

@@ -69,7 +69,7 @@ public:
     auto has_files
       = [](auto& xs) { return std::ranges::count(xs, files_group); };
     if (has_files(reply.backup().groups()) > has_files(header.groups()))
-      refuse("the cluster has got its first files meanwhile; try again");
+      refuse("the cluster stored its first files during the backup; try again");
     else if (!without_files)
       code_ = back_up_chunks(ctx_, out_, lost_files);
     if (code_ == exit_code::success)
@@ -238,14 +238,14 @@ exit_code back_up(context& ctx, const backup_plan& x) {
           << render_duration(took.count()) << "\n";
   if (work.lost_files.empty())
     return code;
-  ctx.complain("the backup has all that the cluster has, but "
+  ctx.complain("the backup contains all data that the cluster still has, but "
                + work.lost_files);
   return exit_code::refused;
 }
 
 void declare_backup(po::options_description& x) {
   x.add_options()("force", "replace FILE if it exists")(
-    "without-files", "leave out the data of stored files above 64 KiB");
+    "without-files", "omit the contents of stored files larger than 64 KiB");
 }
 
 result<action> prepare_backup(const arguments& args) {
@@ -262,10 +262,10 @@ const command backup_command_info{
   .brief = "back up the state of the cluster to a file",
   .synopsis = "[options] FILE",
   .text
-  = "The backup has everything that was acknowledged before it began, except\n"
-    "the output of tasks. The cluster keeps working. FILE appears when it is\n"
-    "complete; until then it is FILE.part. 'coppice restore' creates a\n"
-    "cluster from it.\n"
+  = "The backup contains every change that was acknowledged before it began,\n"
+    "but not the logs of tasks. The cluster stays available during the\n"
+    "backup. The data is written to FILE.part, which is renamed to FILE when\n"
+    "it is complete. 'coppice restore' creates a cluster from a backup.\n"
     "\n"
     "Example: coppice backup /backup/coppice-$(date +%F)\n",
   .declare = declare_backup,

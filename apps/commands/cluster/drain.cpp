@@ -30,9 +30,9 @@ struct drain_order {
 };
 
 void declare_drain(po::options_description& x) {
-  x.add_options()(
-    "deadline", po::value<std::string>()->value_name("TIME"),
-    "stop what still runs after this time, e.g. 10m (default: never)")(
+  x.add_options()("deadline", po::value<std::string>()->value_name("TIME"),
+                  "stop tasks that are still running after this time, e.g. 10m "
+                  "(default: never)")(
     "wait", "wait until nothing runs on the node any more");
 }
 
@@ -109,7 +109,7 @@ exit_code await_empty(context& ctx, const std::string& node) {
       moved = now;
     if (now > moved + move_patience) {
       ctx.complain("these services do not move: " + moving
-                   + "; 'coppice status' says why");
+                   + "; 'coppice status' shows why");
       return exit_code::work_failed;
     }
   }
@@ -152,12 +152,12 @@ const command drain_command_info{
   .brief = "move running tasks off a node, and give it no new ones",
   .synopsis = "[options] NODE",
   .text
-  = "The node gets no more tasks, even after a restart. Running tasks are\n"
-    "asked for a checkpoint, and resume from it on another node. A task that\n"
-    "saves none runs to its end, or until the deadline if you set one.\n"
-    "A task with --resume moves after it has next written its restart files.\n"
-    "Draining a node again replaces the deadline. 'coppice release NODE' ends\n"
-    "the drain.\n"
+  = "The node gets no new tasks, even after it restarts, until you run\n"
+    "'coppice release NODE'. Running tasks are asked to save a checkpoint,\n"
+    "and resume from it on another node. A task with --resume moves the next\n"
+    "time it writes its restart files. A task that saves no checkpoint runs\n"
+    "until it finishes, or until the --deadline if you set one. Draining a\n"
+    "node again replaces the deadline.\n"
     "\n"
     "Example: coppice drain worker-3\n"
     "         coppice drain worker-3 --deadline 10m --wait\n",

@@ -72,7 +72,9 @@ void print_environments(context& ctx, const environments_options& order,
       ctx.out << to_json(x) << '\n';
     else
       ctx.out << "removed " << order.id << " from node " << printable(x.node())
-              << (x.in_use() ? "; what runs in it keeps it until it ends" : "")
+              << (x.in_use()
+                    ? "; running tasks and services can use it until they end"
+                    : "")
               << '\n';
 }
 
@@ -117,13 +119,13 @@ result<action> prepare_environments(const arguments& args) {
 
 const command environments_command_info{
   .name = "environments",
-  .brief = "list the setups and images that workers have, or remove one",
+  .brief = "list or remove software environments cached on workers",
   .synopsis = "[options] [NODE...]",
   .text
-  = "Without a NODE, it asks all workers. Remove an environment to get newer\n"
-    "versions of packages that are not locked. Tasks and services that run in "
-    "it\n"
-    "are not disturbed.\n"
+  = "Lists the environments that workers have built for --setup and --image.\n"
+    "Without a NODE, all workers are listed. Remove an environment to rebuild\n"
+    "it with newer versions of unpinned packages. Tasks and services that are\n"
+    "already running in it are not affected.\n"
     "\n"
     "Example: coppice environments --remove 3fa85f64\n",
   .declare = declare_environments,

@@ -26,8 +26,8 @@ struct events_order {
 
 void declare_events(po::options_description& x) {
   x.add_options()("last", po::value<std::string>()->value_name("N"),
-                  "how many, at most 1000 (default 20)")(
-    "follow", "continue with new events")("json",
+                  "number of events to show, at most 1000 (default 20)")(
+    "follow", "keep printing new events")("json",
                                           "print one JSON object per line");
 }
 
@@ -70,9 +70,9 @@ const command events_command_info{
   .brief = "show what happened to the nodes of the cluster",
   .synopsis = "[options]",
   .text
-  = "Shows when nodes registered, left, or were down and why, what users did\n"
-    "to them, and how regenerations went. The latest comes last. The cluster\n"
-    "keeps the last 10,000.\n"
+  = "Shows when nodes registered, left or went down (and why), what users did\n"
+    "to them, and the outcome of regenerations (planned restarts). The newest\n"
+    "event is printed last. The cluster keeps the last 10,000 events.\n"
     "\n"
     "Example: coppice events --last 100\n"
     "         coppice events --follow --json\n",

@@ -31,9 +31,10 @@ exit_code forget_down(context& ctx) {
         || x.regeneration() != proto::NO_PHASE)
       continue;
     if (x.leased() > 0)
-      ctx.complain(x.name()
-                   + " stays, because its tasks may still run; forget it by "
-                     "name to give them up");
+      ctx.complain(
+        x.name()
+        + " was not forgotten, because its tasks may still be running; forget "
+          "it by name to treat their attempts as lost");
     else if (auto end = forget(ctx, x.name()); end != exit_code::success)
       code = end;
   }
@@ -59,11 +60,11 @@ result<action> prepare_forget(const arguments& args) {
 
 const command forget_command_info{
   .name = "forget",
-  .brief = "remove a node that is gone for good from the list",
+  .brief = "remove a permanently lost node from the node list",
   .synopsis = "[options] NODE|--down",
   .text
-  = "The node must be down or have left. If it returns, it is listed again.\n"
-    "Tasks and events still name it.\n"
+  = "The node must be down or have left the cluster. If it reconnects, it is\n"
+    "listed again. Its name stays in the history of tasks and events.\n"
     "\n"
     "Example: coppice forget worker-3\n",
   .declare = declare_forget,

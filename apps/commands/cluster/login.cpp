@@ -80,10 +80,9 @@ public:
   bool print_dashboard_link() {
     auto urls = usable_addresses(nodes_.nodes(), &proto::Node::dashboard_url);
     if (urls.empty())
-      return fail(
-        "no gateway serves the dashboard to this machine; an admin sets "
-        "http.dashboard for that",
-        exit_code::refused);
+      return fail("no gateway serves the dashboard to this machine; an admin "
+                  "can enable that with http.dashboard",
+                  exit_code::refused);
     std::string token;
     if (has_tls() && !sign_in(true, token))
       return false;
@@ -174,9 +173,10 @@ const command login_command_info{
   .brief = "print a link that signs you in to the dashboard",
   .synopsis = "[options]",
   .text
-  = "The link has the name and role of your credential, for 30 days; keep it\n"
-    "to yourself. The command also updates what 'coppice tls join' has saved:\n"
-    "the addresses of managers and gateways, and the sign-in for Python.\n"
+  = "The link signs you in with the name and role of your credential. It is\n"
+    "valid for 30 days, so do not share it. The command also refreshes what\n"
+    "'coppice tls join' saved: the addresses of managers and gateways, and\n"
+    "the sign-in token for the Python SDK.\n"
     "\n"
     "Example: coppice login\n",
   .declare = nullptr,

@@ -15,7 +15,7 @@ namespace {
 void declare_group(po::options_description& x) {
   x.add_options()(
     "group", text_value("GROUP"),
-    "group to use; 'coppice shards' lists them (default: cluster)");
+    "replication group to use; 'coppice shards' lists them (default: cluster)");
 }
 
 // -- managers -----------------------------------------------------------------
@@ -68,7 +68,7 @@ result<manager_change> parse_add(const std::string& word) {
   manager_change x;
   x.request.mutable_add()->set_name(word.substr(0, at));
   x.request.mutable_add()->set_address(word.substr(at + 1));
-  x.done = word.substr(0, at) + " is to become a manager";
+  x.done = word.substr(0, at) + " will become a manager";
   return x;
 }
 
@@ -79,10 +79,10 @@ result<manager_change> parse_change(const std::vector<std::string>& words) {
     return parse_add(words[1]);
   if (verb == "remove") {
     x.request.set_remove(words[1]);
-    x.done = words[1] + " is to leave";
+    x.done = words[1] + " will be removed as a manager";
   } else if (verb == "transfer") {
     x.request.set_transfer(words[1]);
-    x.done = words[1] + " is to lead";
+    x.done = words[1] + " will become the leader";
   } else {
     return usage_error(quote(verb) + " is not add, remove or transfer");
   }
@@ -96,7 +96,7 @@ exit_code carry_out(context& ctx, const manager_change& x) {
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
-  ctx.out << printable(x.done) << "; 'coppice managers' shows how far it is\n";
+  ctx.out << printable(x.done) << "; 'coppice managers' shows the progress\n";
   return code;
 }
 
@@ -121,8 +121,9 @@ const command managers_command_info{
   .brief = "list the managers and their leader",
   .synopsis = "[options]",
   .text
-  = "LAG is the number of log entries that a manager is behind, as the leader\n"
-    "sees it. A learner receives everything, and votes once it has caught up.\n"
+  = "LAG is the number of log entries by which a manager is behind the\n"
+    "leader. A learner is a manager that receives the log but does not vote\n"
+    "until it has caught up.\n"
     "\n"
     "Example: coppice managers --connect a:7401,b:7401,c:7401\n",
   .declare = declare_list,
@@ -134,10 +135,11 @@ const command manager_command_info{
   .brief = "add or remove a manager, or transfer leadership",
   .synopsis = "[options] add NAME=HOST:PORT | remove NAME | transfer NAME",
   .text
-  = "The cluster keeps working. A new manager must name itself and at least\n"
-    "one other in its cluster.managers; it catches up, and then votes. A\n"
-    "manager that lost its data rejoins by itself. Stop a removed manager\n"
-    "once it has left; it can only return by 'add'.\n"
+  = "The cluster stays available during the change. The cluster.managers\n"
+    "setting of a new manager must list that manager and at least one other.\n"
+    "The new manager copies the state, and then starts voting. A manager that\n"
+    "lost its data rejoins automatically. After 'remove' has finished, stop\n"
+    "the removed manager; it can rejoin only through 'add'.\n"
     "\n"
     "Example: coppice manager add d=10.0.0.4:7401\n",
   .declare = declare_group,

@@ -99,11 +99,10 @@ const command member_command_info{
   .brief = "list people, and change their products and Unix accounts",
   .synopsis = "[options] list | set NAME",
   .text
-  = "'coppice tls invite client NAME member' adds a member, and 'coppice "
-    "tls\n"
-    "revoke NAME' shuts one out. A new account applies to work that is "
-    "submitted\n"
-    "from then on. Operators and admins can have one, too.\n"
+  = "To add a member, use 'coppice tls invite client NAME member'. To remove\n"
+    "a member's access, use 'coppice tls revoke NAME'. A change of the Unix\n"
+    "account (--user) applies only to tasks that are submitted afterwards.\n"
+    "Operators and admins can have a Unix account, too.\n"
     "\n"
     "Example: coppice member set student1 --product vision --product text\n",
   .declare = declare_member,

@@ -55,15 +55,17 @@ const command nodes_command_info{
   .brief = "list the nodes of the cluster",
   .synopsis = "[options]",
   .text
-  = "STATE is healthy, suspect (silent for longer than usual, or its\n"
-    "connection was lost), down, left, draining or drained (by a user),\n"
-    "regenerating, or quarantined (healthy, but tasks fail fast on it). SINCE\n"
-    "is the time in that state. BUSY shows attempts and slots. RAM shows what\n"
-    "tasks use, what is promised to them, and the total, in GiB; GPUS the "
-    "last\n"
-    "two. FENCED counts the results and checkpoints of old attempts that were\n"
-    "refused. Remarks on unhealthy nodes are below the list. If no manager\n"
-    "answers, a node shows its last copy of the list, and how old that is.\n"
+  = "STATE is healthy, suspect (its heartbeat is late, or its connection was\n"
+    "lost), down, left, draining or drained (by a user), regenerating (in a\n"
+    "planned restart), or quarantined (reachable, but tasks keep failing\n"
+    "quickly on it). SINCE is the time in that state. BUSY shows running\n"
+    "attempts and total slots. RAM shows used, allocated and total memory in\n"
+    "GiB. GPUS shows allocated and total GPUs. FENCED counts results and\n"
+    "checkpoints that were rejected because their attempt had been replaced.\n"
+    "\n"
+    "Details on unhealthy nodes follow the list. If no manager answers, the\n"
+    "connected node shows its last copy of the list, and the age of that\n"
+    "copy.\n"
     "\n"
     "Example: coppice nodes --json\n",
   .declare = declare_nodes,

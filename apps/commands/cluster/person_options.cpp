@@ -10,12 +10,11 @@ namespace coppice {
 
 void declare_person(boost::program_options::options_description& x,
                     const std::string& verb) {
-  x.add_options()(
-    "product", texts_value("NAME"),
-    (verb
-     + ": a person's default product; repeat it for all that a member may "
-       "use")
-      .c_str())(
+  x.add_options()("product", texts_value("NAME"),
+                  (verb
+                   + ": a person's default product; repeat the option for each "
+                     "product that a member may use")
+                    .c_str())(
     "user", text_value("ACCOUNT"),
     (verb
      + ": the Unix account for a person's commands, on workers with "

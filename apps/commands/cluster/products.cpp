@@ -126,15 +126,16 @@ struct limit_option {
 };
 
 constexpr std::array<limit_option, 5> limit_options{{
-  {"share", "its weight among products that wait (default 1)", 1,
+  {"share",
+   "relative weight of the product in fair-share scheduling (default 1)", 1,
    [](auto& x, auto n) { x.set_share(static_cast<uint32_t>(n)); }},
-  {"max-slots", "the most slots that it may hold, or none", 0,
+  {"max-slots", "maximum slots allocated to the product, or 'none'", 0,
    [](auto& x, auto n) { x.set_max_slots(static_cast<uint32_t>(n)); }},
-  {"max-ram", "the most memory that it may book, or none", std::nullopt,
-   [](auto& x, auto n) { x.set_max_ram_bytes(n); }},
-  {"max-gpus", "the most GPUs that it may hold, or none", 0,
+  {"max-ram", "maximum memory allocated to the product, or 'none'",
+   std::nullopt, [](auto& x, auto n) { x.set_max_ram_bytes(n); }},
+  {"max-gpus", "maximum GPUs allocated to the product, or 'none'", 0,
    [](auto& x, auto n) { x.set_max_gpus(static_cast<uint32_t>(n)); }},
-  {"max-files", "the most that it may have in the store of files, or none",
+  {"max-files", "maximum size of the product's stored files, or 'none'",
    std::nullopt, [](auto& x, auto n) { x.set_max_file_bytes(n); }, 1'024},
 }};
 
@@ -183,7 +184,7 @@ result<action> prepare_product(const arguments& args) {
     return change.error();
   auto sets = !args.words.empty() && args.words[0] == "set";
   if (sets != (change.value().ByteSizeLong() > 0))
-    return usage_error("'set PRODUCT' goes with --share, --max-slots, "
+    return usage_error("'set PRODUCT' must be used with --share, --max-slots, "
                        "--max-ram, --max-gpus or --max-files");
   if (!sets)
     return prepare_bind(args);
@@ -201,11 +202,13 @@ result<action> prepare_product(const arguments& args) {
 
 const command products_command_info{
   .name = "products",
-  .brief = "list the products, their shares, and what they hold",
+  .brief = "list products with their shares and allocations",
   .synopsis = "[options]",
   .text
-  = "A product exists from its first task on. NUMBER is the first number in\n"
-    "the ids of its tasks. '3 of 8' is what it holds, and its cap.\n"
+  = "A product is a named group of tasks, usually a team or project, with its\n"
+    "own fair share of the cluster. It is created when its first task is\n"
+    "submitted. NUMBER is the first number in the ids of its tasks. '3 of 8'\n"
+    "means that 3 are allocated and the cap is 8.\n"
     "\n"
     "Example: coppice products\n",
   .declare = declare_json,
@@ -217,9 +220,9 @@ const command product_command_info{
   .brief = "set the share and caps of a product, or its shard",
   .synopsis = "[options] set PRODUCT | bind PRODUCT SHARD",
   .text
-  = "'set' changes the limits that you name; tasks that run are not stopped.\n"
-    "'bind' sends new tasks to another shard; existing ones stay and end\n"
-    "where they are.\n"
+  = "'set' changes only the limits that you specify, and does not stop\n"
+    "running tasks. 'bind' stores the product's new tasks in another shard;\n"
+    "existing tasks stay in their current shard.\n"
     "\n"
     "Example: coppice product set bank --share 2 --max-gpus 4\n"
     "         coppice product bind bank 2\n",
@@ -229,11 +232,12 @@ const command product_command_info{
 
 const command shards_command_info{
   .name = "shards",
-  .brief = "list the shards of the state and their leaders",
+  .brief = "list the shards of the cluster state and their leaders",
   .synopsis = "[options]",
   .text
-  = "Shows what the connected manager knows. The group \"cluster\" has the\n"
-    "managers and products; each shard has the tasks of some products.\n"
+  = "Lists the replication groups, as the connected manager sees them. The\n"
+    "group \"cluster\" stores the managers and products. Each shard stores\n"
+    "the tasks of some of the products.\n"
     "\n"
     "Example: coppice shards\n",
   .declare = declare_json,

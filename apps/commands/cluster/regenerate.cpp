@@ -36,8 +36,9 @@ struct regenerate_order {
 };
 
 void declare_regenerate(po::options_description& x) {
-  x.add_options()("reason", text_value("TEXT"), "recorded in the history")(
-    "wait", "wait until it has ended, and print the outcome");
+  x.add_options()("reason", text_value("TEXT"),
+                  "reason to record in the history")(
+    "wait", "wait until the regeneration has ended, and print the outcome");
 }
 
 result<std::vector<proto::RegenerationRow>>
@@ -120,7 +121,8 @@ exit_code regenerate_task(context& ctx, const std::string& id,
     auto& said = reply.regenerate_task();
     auto name = "attempt " + std::to_string(said.attempt()) + " of task " + id;
     if (x.attempt() == 0)
-      ctx.out << name << " stops as soon as it can be saved" << std::endl;
+      ctx.out << name << " will stop as soon as its progress can be saved"
+              << std::endl;
     x.set_attempt(said.attempt());
     if (!said.has_ended())
       continue;
@@ -196,7 +198,7 @@ struct history_order {
 
 void declare_history(po::options_description& x) {
   x.add_options()("last", text_value("N"),
-                  "how many, at most 1000 (default 20)")(
+                  "number of regenerations to show, at most 1000 (default 20)")(
     "json", "print one JSON object per line");
 }
 
@@ -211,7 +213,8 @@ void add_those_of_tasks(context& ctx, const history_order& x,
   // Older managers regenerate no tasks.
   if ((!reply || reply.value().has_error())
       && why.code != ec::protocol_violation)
-    ctx.complain("warning: those of tasks are left out: " + why.message);
+    ctx.complain("warning: cannot list the regenerations of tasks: "
+                 + why.message);
   if (!reply || reply.value().regenerations().regenerations().empty())
     return;
   auto& more = reply.value().regenerations().regenerations();
@@ -260,18 +263,19 @@ const command regenerate_command_info{
   .brief = "restart a node, service or task without losing work",
   .synopsis = "[options] NODE | SERVICE[/INSTANCE] | TASK",
   .text
-  = "The node gets no new work. Its tasks move at their next checkpoint, and\n"
-    "its services to other nodes; the state of those that cannot move is\n"
-    "saved. Then the node restarts with the program and configuration on\n"
-    "disk, loads what was saved, and gets work again. Requests to its\n"
-    "services wait, and none is lost. --wait also prints what changed about\n"
-    "the node.\n"
+  = "A node first stops getting new work. Its tasks move to other nodes at\n"
+    "their next checkpoint. Its services move too, or save their state if\n"
+    "they cannot move. The node then restarts with the program and\n"
+    "configuration that are on disk, loads the saved state, and accepts work\n"
+    "again. Requests to its services are delayed, but not lost. --wait also\n"
+    "prints what changed on the node. Coppice refuses to restart a manager if\n"
+    "the managers would lose their quorum.\n"
     "\n"
-    "The instances of a service restart one after the other. A request that\n"
-    "would cost the managers their quorum is refused.\n"
+    "A service restarts one instance at a time.\n"
     "\n"
-    "A task needs --resume or a checkpoint. It is saved, and goes on in a new\n"
-    "attempt; the command always waits until the old one has ended.\n"
+    "A task must use --resume or save checkpoints. It saves its progress and\n"
+    "continues in a new attempt. For a task, this command always waits until\n"
+    "the old attempt has ended.\n"
     "\n"
     "Example: coppice regenerate worker-3 --reason 'new kernel' --wait\n"
     "         coppice regenerate web\n",
@@ -281,13 +285,15 @@ const command regenerate_command_info{
 
 const command regenerations_command_info{
   .name = "regenerations",
-  .brief = "show what was regenerated, why, and how long it took",
+  .brief = "list planned restarts with their reasons and durations",
   .synopsis = "[options] [NODE | SERVICE | TASK]",
-  .text = "The latest comes last. The cluster keeps the last 1,000, and as\n"
-          "many of the tasks in each shard.\n"
-          "\n"
-          "Example: coppice regenerations --last 5\n"
-          "         coppice regenerations worker-3 --json\n",
+  .text
+  = "The newest regeneration is printed last. The cluster keeps the last\n"
+    "1,000 regenerations of nodes and services, and each shard keeps the last\n"
+    "1,000 of its tasks.\n"
+    "\n"
+    "Example: coppice regenerations --last 5\n"
+    "         coppice regenerations worker-3 --json\n",
   .declare = declare_history,
   .prepare = prepare_history,
 };

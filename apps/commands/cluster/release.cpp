@@ -36,10 +36,10 @@ const command release_command_info{
   .brief = "give tasks to a drained or quarantined node again",
   .synopsis = "[options] NODE",
   .text
-  = "A node on which several tasks in a row failed within seconds is\n"
-    "quarantined: it gets only a trial now and then, and 'coppice nodes' says\n"
-    "why. Once the fault is fixed, this command releases it at once. It also\n"
-    "ends 'coppice drain'.\n"
+  = "Ends a drain ('coppice drain') or a quarantine immediately. A node is\n"
+    "quarantined when several tasks in a row fail on it within seconds. It\n"
+    "then gets only an occasional test task, and 'coppice nodes' shows the\n"
+    "reason. Release the node once you have fixed the fault.\n"
     "\n"
     "Example: coppice release worker-3\n",
   .declare = nullptr,

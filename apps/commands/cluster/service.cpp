@@ -31,11 +31,11 @@ void declare_service(po::options_description& x) {
   auto add = x.add_options();
   add("json", "list, show: print one JSON object per line");
   add("check", "apply: only check the file; needs no cluster");
-  add("wait", "changes: print the progress until it is done; exit with 1 if "
-              "it fails");
-  add("follow,f", "logs: continue with new output");
+  add("wait", "verbs that change a service: show progress until the change is "
+              "done; exit with 1 if it fails");
+  add("follow,f", "logs: keep printing new output");
   add("tail", text_value("N"), "logs: only the last N lines of each instance");
-  add("node", text_value("NAME"), "logs: only what is on this node");
+  add("node", text_value("NAME"), "logs: only the output stored on this node");
 }
 
 // -- reading ------------------------------------------------------------------
@@ -205,19 +205,19 @@ const command service_command_info{
   .brief = "run services in the cluster",
   .synopsis = "[options] apply FILE | list | logs NAME[/N] | VERB NAME",
   .text
-  = "'apply' creates the services in a file, from its sections\n"
-    "[service.NAME], or deploys their new settings: instances are replaced\n"
-    "one after the other, and if one fails, the last good settings return.\n"
+  = "'apply' creates or updates the services that FILE defines in\n"
+    "[service.NAME] sections. An update replaces one instance at a time, and\n"
+    "rolls back to the last working settings if an instance fails.\n"
     "'logs' prints the output of all instances, or of one. The other verbs:\n"
     "\n"
-    "  show      prints its instances and settings\n"
+    "  show      prints the service's instances and settings\n"
     "  restart   deploys the same settings again\n"
-    "  rollback  deploys the settings that it had before the last change\n"
+    "  rollback  deploys the settings from before the last change\n"
     "  stop      stops all instances, and keeps their state\n"
-    "  start     starts them again\n"
-    "  move      moves it, or NAME/N, to other nodes, and loses nothing\n"
+    "  start     starts a stopped service again\n"
+    "  move      moves all instances, or NAME/N, to other nodes without loss\n"
     "  kill      kills the instances that are stopping, or only NAME/N\n"
-    "  remove    stops it, and erases its state\n"
+    "  remove    stops the service, and erases its state\n"
     "\n"
     "Example: coppice service apply --wait web.conf\n",
   .declare = declare_service,

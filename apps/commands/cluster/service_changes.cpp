@@ -89,14 +89,14 @@ result<std::string> plan_rollback(const proto::ServiceRow& x,
   if (x.has_failed()) {
     *out.mutable_apply() = x.spec();
     return "stays at revision " + std::to_string(x.revision())
-           + ", to which it has returned by itself";
+           + ", to which it was already rolled back automatically";
   }
   auto& to = x.deploy().has_good() ? x.deploy().good() : x.previous();
   if (to.revision() == 0
       || google::protobuf::util::MessageDifferencer::Equals(to.spec(),
                                                             x.spec()))
     return error{ec::conflict, "service " + x.spec().name()
-                                 + " has no other settings to return to"};
+                                 + " has no earlier settings to roll back to"};
   *out.mutable_apply() = to.spec();
   return "returns to the settings of revision " + std::to_string(to.revision());
 }
@@ -113,7 +113,7 @@ plan_revision(context& ctx, const std::string& verb, const std::string& name,
   if (verb == "restart") {
     out.set_restart(name);
     out.set_revision(row->revision());
-    return "is to restart";
+    return "will restart";
   }
   auto plan = plan_rollback(*row, out);
   if (plan)
@@ -159,15 +159,15 @@ exit_code change_service(context& ctx, const std::string& verb,
                             code))
     return code;
   proto::ServiceRequest x;
-  std::optional<std::string> done = "is to " + verb;
+  std::optional<std::string> done = "will " + verb;
   if (verb == "remove") {
     x.set_remove(name);
-    done = "is to be stopped";
+    done = "will be stopped";
   } else if (verb == "move") {
     x.set_move(name);
   } else if (verb == "kill") {
     x.set_kill(name);
-    done = "is to be killed";
+    done = "will be killed";
   } else if (verb == "stop") {
     x.set_stop(name);
   } else if (verb == "start") {
@@ -179,7 +179,7 @@ exit_code change_service(context& ctx, const std::string& verb,
   if (!row)
     return code;
   ctx.out << printable(name + ' ' + *done)
-          << (waits ? "" : "; 'coppice service list' shows how far it is")
+          << (waits ? "" : "; 'coppice service list' shows the progress")
           << std::endl;
   return waits ? await_services(ctx, {{std::move(*row)}}) : code;
 }

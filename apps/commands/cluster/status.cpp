@@ -16,7 +16,8 @@ namespace {
 
 void declare_status(po::options_description& x) {
   x.add_options()("json", "print one JSON object")(
-    "check", "exit with 1 if there is a problem; remarks do not count");
+    "check",
+    "exit with 1 if there is a problem; informational notes do not count");
 }
 
 /// This is what users type first in an outage, so it must not wait for long.
@@ -69,10 +70,10 @@ const command status_command_info{
   .brief = "show problems, running work, and what is due next",
   .synopsis = "[options]",
   .text
-  = "Problems and remarks come first, the worst at the top, each with a\n"
-    "command that tells more. Then, for each product and kind, what runs and\n"
-    "waits now, and what ended in the last 24 hours. Then the triggers that\n"
-    "are due next.\n"
+  = "Lists problems and informational notes first, sorted by severity, each\n"
+    "with a command that shows details. Then shows, per product and task\n"
+    "kind, how many tasks are running, are waiting, and have ended in the\n"
+    "last 24 hours. Finally lists the triggers that are due next.\n"
     "\n"
     "Example: coppice status\n"
     "         coppice status --check --json\n",

@@ -49,8 +49,8 @@ exit_code wait_until_gone(context& ctx, const std::string& name) {
       return exit_code::success;
     std::this_thread::sleep_for(milliseconds{50});
   }
-  ctx.complain("the node has not stopped within 60 s; its log says what it "
-               "waits for");
+  ctx.complain("the node has not stopped within 60 s; its log shows what it is "
+               "waiting for");
   return exit_code::refused;
 }
 
@@ -84,8 +84,9 @@ const command stop_command_info{
   .brief = "stop a node",
   .synopsis = "[options] [NODE]",
   .text
-  = "Stops NODE, or the node at the address, including its keeper. Its tasks\n"
-    "wait for another attempt.\n"
+  = "Stops NODE, or without NODE the node that you are connected to. Its\n"
+    "supervisor process (the keeper) stops too, so the node does not restart.\n"
+    "Tasks that were running on it are queued for another attempt.\n"
     "\n"
     "Example: coppice stop --wait worker-3\n",
   .declare = declare_stop,

@@ -30,7 +30,8 @@ void declare_tls(po::options_description& x) {
                   "/etc/coppice/node.conf)")(
     "for", text_value("DURATION"),
     "invite: how long workers can join a fleet (default: 30d)")(
-    "force", "finish: also if some credentials are of the former CA")(
+    "force",
+    "finish: proceed even if some credentials are still signed by the old CA")(
     "json", "list: print one JSON object per line");
   declare_person(x, "invite");
 }
@@ -65,10 +66,10 @@ result<action> prepare_fleet_invite(const arguments& args,
     if (!made)
       return ctx.complain_of_silence(made.error());
     ctx.out << reply.invite().word() << std::endl;
-    ctx.complain("for any number of workers, until "
+    ctx.complain("this invitation is valid for any number of workers, until "
                  + tls::format_utc_minute(made.value().expires_ms())
-                 + "; save it in a file, guard that like the credential of an "
-                   "admin, and run: coppice node --join FILE");
+                 + "; save it in a file, protect that file like an admin's "
+                   "credential, and run: coppice node --join FILE");
     return exit_code::success;
   });
 }
@@ -121,7 +122,8 @@ result<action> prepare_invite(const arguments& args) {
         return ctx.complain_of_silence(made.error());
       made.value().set_product(product);
       ctx.out << tls::encode_invitation(made.value()) << std::endl;
-      ctx.complain("for " + whom + "; good once, for an hour: coppice tls join "
+      ctx.complain("for " + whom
+                   + "; valid for one use within an hour: coppice tls join "
                    + reply.invite().address() + " WORD");
       return exit_code::success;
     });
@@ -223,12 +225,12 @@ result<action> prepare_trust_change(const arguments& args) {
     if (auto okay = check_holder_name(args.words[1]); !okay)
       return okay.error();
     x.set_revoke(args.words[1]);
-    done = x.revoke() + " is revoked; all nodes know it in a few seconds";
+    done = x.revoke()
+           + " is revoked; this takes effect on all nodes in a few seconds";
   } else if (args.words[0] == "replace") {
     x.set_replace(true);
-    done
-      = "the cluster has a new CA; once 'coppice tls list' shows it for all, "
-        "run 'coppice tls finish'";
+    done = "the cluster has a new CA; once 'coppice tls list' shows it for all "
+           "credentials, run 'coppice tls finish'";
   } else {
     x.set_finish(true);
     x.set_force(args.has("force"));
@@ -298,7 +300,7 @@ result<action> prepare_tls(const arguments& args) {
 
 const command tls_command_info{
   .name = "tls",
-  .brief = "encrypt the cluster, and say who may connect",
+  .brief = "set up TLS, and control who may connect",
   .synopsis = "[options] ACTION [ARGUMENTS]",
   .text
   = "Actions:\n"
@@ -309,8 +311,9 @@ const command tls_command_info{
     "  invite client NAME [ROLE]   ROLE: viewer (default), member, operator or "
     "admin\n"
     "  join HOST:PORT WORD         on the invited machine: get the credential\n"
-    "  list                        the credentials that are in use\n"
-    "  revoke NAME                 shut a node, fleet or client out\n"
+    "  list                        list the credentials that are in use\n"
+    "  revoke NAME                 revoke the access of a node, fleet or "
+    "client\n"
     "  ca                          print the CA's certificate, for HTTPS\n"
     "  replace, finish             begin and end the change to a new CA\n"
     "\n"

@@ -79,7 +79,7 @@ result<> check_replaceable(const fs::path& file, const proto::Invitation& x) {
     file.string() + " has "
       + (old ? "another credential, of " + describe(old.value().holder())
              : "other contents")
-      + "; move it away first"
+      + "; rename or remove that file first"
       + (is_node(x.holder()) ? ""
                              : ", or set COPPICE_CREDENTIAL to another file")};
 }

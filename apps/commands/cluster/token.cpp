@@ -52,7 +52,7 @@ exit_code create(context& ctx, proto::TokenRow row,
   if (code != exit_code::success)
     return code;
   ctx.out << token << "\n";
-  ctx.err << "coppice: keep it safe: it is shown only once\n";
+  ctx.err << "coppice: keep this token safe: it is shown only once\n";
   return code;
 }
 
@@ -131,7 +131,8 @@ exit_code revoke(context& ctx, const std::string& name) {
   x.set_revoked(name);
   auto code = change(ctx, x);
   if (code == exit_code::success)
-    ctx.out << "token " << printable(name) << " is revoked; gateways know it "
+    ctx.out << "token " << printable(name)
+            << " is revoked; gateways will reject it "
             << "in a few seconds\n";
   return code;
 }

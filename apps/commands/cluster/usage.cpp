@@ -21,9 +21,8 @@ namespace {
 void declare_usage(po::options_description& x) {
   auto add = x.add_options();
   add("since", text_value("TIME"),
-      "from the day (UTC) that was this long ago (default 30d)");
-  add("by", text_value("WHAT"),
-      "a row for each product (default), owner or day");
+      "how far back to report, in whole UTC days (default 30d)");
+  add("by", text_value("WHAT"), "group by product (default), owner or day");
   add("product", text_value("NAME"), "only work of this product");
   add("owner", text_value("NAME"), "only work of this owner");
   add("json", "print one JSON object per line");
@@ -98,13 +97,12 @@ result<action> prepare_usage(const arguments& args) {
 
 const command usage_command_info{
   .name = "usage",
-  .brief = "show who has booked and used how much",
+  .brief = "show allocated and used resources over time",
   .synopsis = "[options]",
   .text
-  = "All columns are hours: of booked slots, and of used processors; of "
-    "booked\n"
-    "memory, and of peak memory, in GiB; of booked GPUs; and of slots whose\n"
-    "work was lost.\n"
+  = "All columns are in resource-hours: allocated slots, CPU time used,\n"
+    "allocated memory (GiB), peak memory (GiB), allocated GPUs, and slots\n"
+    "spent on work that was lost.\n"
     "\n"
     "Example: coppice usage --since 7d --by owner\n",
   .declare = declare_usage,

@@ -111,7 +111,8 @@ exit_code change_part(context& ctx, const part_path& x,
 }
 
 void declare_restart(po::options_description& x) {
-  x.add_options()("yes", "even if running tasks stop with it, and are retried");
+  x.add_options()(
+    "yes", "restart even if that stops running tasks, which are then retried");
 }
 
 result<action> prepare_restart(const arguments& args) {
@@ -127,7 +128,7 @@ result<action> prepare_restart(const arguments& args) {
 }
 
 void declare_kill(po::options_description& x) {
-  x.add_options()("yes", "even if its whole node has to restart");
+  x.add_options()("yes", "kill the part even if its whole node has to restart");
 }
 
 result<action> prepare_kill(const arguments& args) {
@@ -202,12 +203,13 @@ result<action> prepare_log(const arguments& args) {
 
 const command inspect_command_info{
   .name = "inspect",
-  .brief = "show the state of a part",
+  .brief = "show the internal state of a part (actor) of a node",
   .synopsis = "[options] PART",
-  .text = "PART is a path from the node down: worker-1/worker/executor-0. In\n"
-          "'coppice shell', paths start at the current part.\n"
-          "\n"
-          "Example: coppice inspect worker-1/worker/executor-0\n",
+  .text
+  = "PART is a path that starts with the node's name, as 'coppice tree' shows\n"
+    "it. In 'coppice shell', paths are relative to the current part.\n"
+    "\n"
+    "Example: coppice inspect worker-1/worker/executor-0\n",
   .declare = declare_inspect,
   .prepare = prepare_inspect,
 };
@@ -217,8 +219,9 @@ const command restart_command_info{
   .brief = "restart a part of a node",
   .synopsis = "[options] PART",
   .text
-  = "A part that others depend on cannot restart alone. 'coppice regenerate'\n"
-    "restarts its whole node instead, without anybody noticing.\n"
+  = "A part (actor) that other parts depend on cannot restart alone. In that\n"
+    "case, use 'coppice regenerate' to restart the whole node without losing\n"
+    "work.\n"
     "\n"
     "Example: coppice restart worker-1/worker/executor-0\n",
   .declare = declare_restart,
@@ -229,9 +232,11 @@ const command kill_command_info{
   .name = "kill",
   .brief = "make a part of a node fail, for tests",
   .synopsis = "[options] PART",
-  .text = "Shows how the node copes: the part restarts as after any fault.\n"
-          "\n"
-          "Example: coppice kill worker-1/worker/executor-0\n",
+  .text
+  = "Tests the node's recovery: the part (actor) fails, and is restarted as\n"
+    "it would be after a real fault.\n"
+    "\n"
+    "Example: coppice kill worker-1/worker/executor-0\n",
   .declare = declare_kill,
   .prepare = prepare_kill,
 };
@@ -251,7 +256,7 @@ const command send_command_info{
 
 const command log_command_info{
   .name = "log",
-  .brief = "change how much a node logs",
+  .brief = "change the log level of a node",
   .synopsis = "level LEVEL [TIME] [NODE]",
   .text
   = "LEVEL is debug, info, warn or error. The level applies for TIME, or\n"

@@ -45,7 +45,7 @@ bool look(context& ctx, const top_order& x, proto::TreePart& out,
   auto* found = find_part(reply.tree().root(), x.place.parts);
   if (found == nullptr) {
     ctx.complain("there is no " + to_string(x.place)
-                 + "; 'coppice tree' shows what there is");
+                 + "; 'coppice tree' shows all parts");
     code = exit_code::refused;
     return false;
   }
@@ -99,7 +99,7 @@ exit_code show(context& ctx, const top_order& x) {
 
 void declare_top(po::options_description& x) {
   x.add_options()("once", "print once, and exit")(
-    "list", "only the parts directly below, in their order, like 'ls'")(
+    "list", "list only the direct children, in tree order, like 'ls'")(
     "json", "print one JSON object per part");
 }
 
@@ -121,9 +121,10 @@ const command top_command_info{
   .brief = "watch the busiest parts of a node",
   .synopsis = "[options] [NODE[/PART]]",
   .text
-  = "Shows messages per second, the share of time that they take, how many\n"
-    "wait, how long a message just waited for its answer, and what the part\n"
-    "is doing. Watching costs the node a little. Ctrl-C stops it.\n"
+  = "Shows, for each part (actor): messages per second, the share of time\n"
+    "spent handling them, the number of queued messages, the latest response\n"
+    "time, and the current activity. Measuring adds a little load to the\n"
+    "node. Press Ctrl-C to stop.\n"
     "\n"
     "Example: coppice top worker-1\n"
     "         coppice top --once --json\n",

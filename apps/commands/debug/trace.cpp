@@ -38,8 +38,9 @@ struct trace_order {
 
 void declare_trace(po::options_description& x) {
   x.add_options()("for", text_value("TIME"),
-                  "how long, at most 60s (default 5s)")(
-    "messages", text_value("N"), "how many, at most 10000 (default 100)")(
+                  "how long to trace, at most 60s (default 5s)")(
+    "messages", text_value("N"),
+    "number of messages to trace, at most 10000 (default 100)")(
     "json", "print one JSON object per line");
 }
 
@@ -118,9 +119,9 @@ const command trace_command_info{
   .brief = "show the messages of a part",
   .synopsis = "[options] PART",
   .text
-  = "Shows which messages a part receives, from whom, and how long it took to\n"
-    "handle them. An arrow marks those that it sends to other parts of its\n"
-    "node. Only types and sizes are shown, never contents.\n"
+  = "Shows the messages that a part (actor) receives, their senders, and how\n"
+    "long each took to handle. An arrow marks messages that the part sends to\n"
+    "other parts of its node. Only types and sizes are shown, never contents.\n"
     "\n"
     "Example: coppice trace worker-1/directory --for 10s\n",
   .declare = declare_trace,

@@ -46,12 +46,13 @@ const command tree_command_info{
   .brief = "show the parts (actors) of a node as a tree",
   .synopsis = "[options] [NODE]",
   .text
-  = "Shows the parts of NODE, or of the node that answers: who supervises\n"
-    "whom, how often a part was restarted, how long it has been running, and\n"
-    "how long a message to it just waited for its answer, behind others in\n"
-    "its mailbox. A part that fails restarts with what it has on disk. If\n"
-    "that is impossible or does not help, the whole node restarts. Below the\n"
-    "tree are the reasons why parts ended.\n"
+  = "Shows the supervision tree of NODE, or of the connected node. For each\n"
+    "part, it shows the number of restarts, the uptime, and the latest\n"
+    "response time, including time queued in the part's mailbox. The reasons\n"
+    "why parts last stopped are listed below the tree.\n"
+    "\n"
+    "A part that fails restarts from its state on disk. If that is impossible\n"
+    "or does not help, the whole node restarts.\n"
     "\n"
     "Example: coppice tree worker-1\n",
   .declare = declare_tree,

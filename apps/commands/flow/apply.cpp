@@ -31,8 +31,8 @@ namespace {
 
 void declare_apply(po::options_description& x) {
   x.add_options()("check", "only check the files; needs no cluster")(
-    "diff", "only say which jobs and keys would change; it sends the inputs to "
-            "compare them")(
+    "diff", "only show which jobs and keys would change; input files are "
+            "uploaded for the comparison")(
     "strict", "treat warnings as errors: apply nothing if there is one");
 }
 
@@ -206,7 +206,7 @@ void take_changes(google::protobuf::RepeatedPtrField<T>& from,
     auto is_new = old == known.end();
     auto same = !is_new && MessageDifferencer::Equals(old->second, x);
     summary += printable(x.name())
-               + (same     ? std::string{" is as it was"}
+               + (same     ? std::string{" is unchanged"}
                   : is_new ? " is new" + job_count_suffix(x)
                            : " is changed" + job_count_suffix(x))
                + "\n";
@@ -239,7 +239,7 @@ std::vector<std::string> find_other_sources(const proto::DefinitionCommand& x,
       out.push_back(
         trigger.name() + " from " + trigger.source()
         + " replaces the trigger from " + old->second.source()
-        + "; to keep both, import each crontab with a --product of its own");
+        + "; to keep both, import each crontab with a different --product");
   }
   return out;
 }
@@ -383,10 +383,11 @@ const command apply_command_info{
   .brief = "define flows, triggers and calendars",
   .synopsis = "[options] FILE...",
   .text
-  = "Files are in TOML: see docs/reference/flows.md and triggers.md. A\n"
-    "definition replaces an older one of the same name; runs in progress keep\n"
-    "theirs. All files are applied, or none. Inputs are stored with them;\n"
-    "their paths begin in the folder of the file.\n"
+  = "The files are in TOML: see docs/reference/flows.md and triggers.md. A\n"
+    "definition replaces an older one of the same name, but runs in progress\n"
+    "keep the definition that they started with. Either all files are\n"
+    "applied, or none. Input files are uploaded with the definitions; their\n"
+    "paths are relative to the folder of the TOML file.\n"
     "\n"
     "Example: coppice apply --check nightly.toml\n",
   .declare = declare_apply,

@@ -150,7 +150,7 @@ private:
     auto last
       = has_time ? end.value() : zone.from_local(local + seconds_per_day) - 1;
     if (auto next = times_.next(now_ms() / 1'000); next && *next <= last)
-      ctx_.complain("times in the future are left out");
+      ctx_.complain("times in the future are skipped");
     request_ = {options_.start.parameters(), begin.value(),
                 std::min(last, now_ms() / 1'000), options_.again};
     return true;
@@ -179,8 +179,9 @@ private:
                   "the cluster cannot backfill for the trigger "
                     + quote(followed_.trigger.name())
                     + " yet; upgrade its managers first");
-    ctx_.complain("until the managers are upgraded, only runs for exactly the "
-                  "same times are left out, whatever their parameters");
+    ctx_.complain(
+      "until the managers are upgraded, a time is skipped only if an earlier "
+      "run has exactly that time, and parameters are not compared");
     return true;
   }
 
@@ -204,11 +205,12 @@ private:
     if (options_.trigger.empty())
       for (auto& other : followed_.others)
         ctx_.complain("the trigger " + other
-                      + " starts the flow, too; --trigger chooses it");
+                      + " starts the flow, too; use --trigger to follow its "
+                        "schedule instead");
     if (is_for_nodes(followed_.trigger))
       ctx_.complain("nodes start " + name
-                    + " themselves; their runs are not left out, and each "
-                      "time runs once, on any node");
+                    + " themselves; the backfill ignores their runs, and "
+                      "starts one run per scheduled time, on any node");
     return true;
   }
 

@@ -184,7 +184,8 @@ private:
     std::vector<std::string> ids;
     for (auto& [id, what] : open_)
       ids.push_back(id);
-    ctx_.complain("no more runs start, but these go on: " + some_names(ids));
+    ctx_.complain("no more runs will start, but these runs continue: "
+                  + some_names(ids));
     ctx_.complain("to cancel them: " + options_.cancel_command);
   }
 
@@ -199,7 +200,7 @@ private:
     ctx_.out << succeeded_ << " succeeded, " << bad << " did not, "
              << ran_before_ << " had run before\n";
     if (succeeded_ + ran_before_ + bad == 0)
-      ctx_.complain("it was not due in these days");
+      ctx_.complain("the flow has no scheduled time in this date range");
     if (unknown_ > 0)
       ctx_.complain(std::to_string(unknown_)
                     + " may have failed or had other parameters: that was not "
@@ -272,10 +273,10 @@ exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json) {
     return true;
   });
   if (!others.empty())
-    ctx.complain("these runs have other parameters, and go on: "
+    ctx.complain("these runs have other parameters, and are not cancelled: "
                  + some_names(others));
   else if (ids.empty())
-    ctx.complain("no run of these days is unfinished");
+    ctx.complain("there are no unfinished runs in this date range");
   return cancel_tasks(ctx, ids, json);
 }
 

@@ -31,7 +31,7 @@ exit_code emit(context& ctx, const proto::EmitRequest& what) {
     auto text = read_user_input("-", size_t{1} << 20);
     if (!text) {
       ctx.complain(text.error().message
-                   + "; the data of an event has at most 16 KiB");
+                   + "; the data of an event is limited to 16 KiB");
       return exit_code::usage;
     }
     x.set_data(decode_text(text.value()));

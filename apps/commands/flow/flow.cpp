@@ -26,8 +26,9 @@ namespace {
 void declare_flow(po::options_description& x) {
   x.add_options()("parameter,p", texts_value("NAME=VALUE"),
                   "start, backfill: parameter of the run; may be repeated")(
-    "key", text_value("KEY"), "start: the same key names the same run")(
-    "wait,w", "start: show progress until the run has ended")(
+    "key", text_value("KEY"),
+    "start: idempotency key; starting again with the same key returns the "
+    "existing run")("wait,w", "start: show progress until the run has ended")(
     "limit", text_value("N"), "history: at most N runs (default 20)")(
     "from", text_value("DAY"), "backfill: first day, e.g. 2026-11-20")(
     "to", text_value("DAY"),
@@ -35,7 +36,7 @@ void declare_flow(po::options_description& x) {
                           "backfill: number of runs at a time (default 1)")(
     "trigger", text_value("NAME"),
     "backfill: the trigger to follow, if several start the flow")(
-    "again", "backfill: repeat what has already run")(
+    "again", "backfill: also repeat times that have already run")(
     "cancel", "backfill: cancel the unfinished runs of these days instead")(
     "json", "print one JSON object per line");
 }
@@ -184,7 +185,7 @@ exit_code remove_flows(context& ctx, const std::vector<std::string>& flows) {
   if (!ctx.ask(std::move(request), reply, code))
     return code;
   for (auto& x : flows)
-    ctx.out << printable(x) << " is removed; its runs go on\n";
+    ctx.out << printable(x) << " is removed; its runs continue\n";
   return code;
 }
 
@@ -204,7 +205,7 @@ exit_code skip_jobs(context& ctx, const std::string& run,
       ctx.complain(item.error().message());
       return exit_code::refused;
     }
-  ctx.out << run << " goes on without "
+  ctx.out << run << " continues without "
           << (jobs.size() == 1 ? printable(jobs[0]) : "these jobs") << "\n";
   return code;
 }
@@ -315,11 +316,13 @@ const command flow_command_info{
   .synopsis = "[options] list | show NAME | start NAME | status RUN | "
               "history NAME | backfill NAME | skip RUN JOB... | remove NAME...",
   .text
-  = "'coppice apply' defines flows. A run is a task: 'cancel', 'pause',\n"
-    "'resume', 'retry', 'watch' and 'explain' take its id, or RUN/JOB for one\n"
-    "of its jobs. 'skip' lets a run continue as if jobs had succeeded that\n"
-    "failed or have not started. 'backfill' runs a flow for the times of its\n"
-    "trigger in a range of days, except those it has already run for.\n"
+  = "A flow is a workflow of jobs, defined with 'coppice apply'. Each run of\n"
+    "a flow is a task: 'cancel', 'pause', 'resume', 'retry', 'watch' and\n"
+    "'explain' take its id, or RUN/JOB for one of its jobs.\n"
+    "\n"
+    "'skip' treats failed or unstarted jobs as succeeded, so that the run can\n"
+    "continue. 'backfill' starts a run for each time that the flow's trigger\n"
+    "was due in a range of days, except times that have already run.\n"
     "\n"
     "Example: coppice flow start bank/nightly -p day=2026-11-20 --wait\n"
     "         coppice flow status bank/nightly\n",

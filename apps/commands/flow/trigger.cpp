@@ -29,19 +29,19 @@ void declare_trigger(po::options_description& x) {
   x.add_options()(
     "zone", text_value("ZONE"),
     "next: time zone, e.g. Europe/Berlin (default: the trigger's, or UTC); "
-    "import: that of the crontab (default: this machine's)")(
+    "import: time zone of the crontab (default: this machine's)")(
     "after", text_value("TIME"),
     "next: only times after this one (default: now)")(
     "count,n", text_value("N"), "next: number of times (default 5)")(
     "wait,w", "fire: show progress until the run has ended")(
-    "limit", text_value("N"), "history: at most N times (default 20)")(
+    "limit", text_value("N"), "history: at most N firings (default 20)")(
     "product", text_value("NAME"),
-    "import: first part of the triggers' names (default cron)")(
+    "import: prefix for the trigger names (default cron)")(
     "users", text_value("yes|no"),
     "import: whether the sixth column is a user (default: detected)")(
     "source", text_value("TEXT"),
-    "import: tells this crontab from others (default USER@HOST:FILE)")(
-    "json", "print one JSON object per line");
+    "import: name that distinguishes this crontab from others (default "
+    "USER@HOST:FILE)")("json", "print one JSON object per line");
 }
 
 exit_code list_triggers(context& ctx, bool json) {
@@ -89,9 +89,10 @@ exit_code fire(context& ctx, const std::string& trigger, bool wait, bool json) {
   if (!start_task(ctx, std::move(request), item, code))
     return code;
   if (item.id().empty()) {
-    ctx.out << (json ? to_json(item)
-                     : "its nodes start it: 'coppice trigger history "
-                         + printable(trigger) + "' says what comes of it")
+    ctx.out << (json
+                  ? to_json(item)
+                  : "the trigger's nodes will run it: 'coppice trigger history "
+                      + printable(trigger) + "' shows the outcome")
             << std::endl;
     return code;
   }
@@ -200,7 +201,7 @@ const std::map<std::string, rule>& verbs() {
     {"resume",
      {"the name of the trigger", most_names,
       [](const arguments& x) {
-        return prepare_change(x, " goes on",
+        return prepare_change(x, " is resumed",
                               [](auto& to, auto& y) { to.add_resume(y); });
       }}},
     {"history", {"the name of the trigger", 1, prepare_firings}},
@@ -244,11 +245,10 @@ const command trigger_command_info{
               "fire NAME | pause NAME... | resume NAME... | history NAME | "
               "remove NAME... | import CRONTAB",
   .text
-  = "'coppice apply' defines triggers (docs/reference/triggers.md). 'next'\n"
-    "shows when one is due; for a cron expression, it needs no cluster. "
-    "'fire'\n"
-    "starts the trigger's work now. 'import' prints a trigger file for a\n"
-    "crontab.\n"
+  = "Triggers are defined with 'coppice apply' (docs/reference/triggers.md).\n"
+    "'next' shows the next times at which a trigger or a cron expression is\n"
+    "due; an expression needs no cluster. 'fire' starts the trigger's work\n"
+    "now. 'import' converts a crontab to a trigger file and prints it.\n"
     "\n"
     "Example: coppice trigger next --zone Europe/Berlin '30 2 * * MON-FRI'\n"
     "         coppice trigger history ops/backup\n"

@@ -88,7 +88,7 @@ result<action> prepare_import(const arguments& args) {
     for (auto& warning : x.warnings)
       ctx.complain(warning);
     ctx.err << "coppice: " << x.triggers << " triggers, " << x.left_out
-            << " lines left out: comments say why\n";
+            << " lines left out: comments in the output explain why\n";
     return exit_code::success;
   }};
 }

@@ -103,10 +103,11 @@ const command checkpoint_command_info{
   .brief = "save a checkpoint for the next attempt",
   .synopsis = "FILE|FOLDER",
   .text
-  = "It is copied first, so the script may change or remove it at once. The\n"
-    "next attempt finds the last checkpoint where COPPICE_CHECKPOINT says. A\n"
-    "folder, or a file of more than 16 MiB, goes to the store of files, up to\n"
-    "files.max_size.\n"
+  = "Saves a file or folder as the task's checkpoint. The data is copied\n"
+    "first, so the script can change or remove it as soon as this command\n"
+    "returns. The next attempt finds the last checkpoint at the path in\n"
+    "COPPICE_CHECKPOINT. A folder, or a file larger than 16 MiB, is kept in\n"
+    "the cluster's file store and is limited by files.max_size.\n"
     "\n"
     "Example: coppice checkpoint state.json\n",
   .declare = nullptr,

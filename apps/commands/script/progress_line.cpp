@@ -35,9 +35,9 @@ result<int> descriptor() {
   int fd = -1;
   auto [end, code] = std::from_chars(text.begin(), text.end(), fd);
   if (code != std::errc{} || end != text.end() || fd < 0)
-    return usage_error("COPPICE_PROGRESS_FD is " + quote(text)
-                       + ", not the number of a descriptor: keep the value "
-                         "that the node has set");
+    return usage_error(
+      "COPPICE_PROGRESS_FD is " + quote(text)
+      + ", not a file descriptor number: keep the value that the node has set");
   return fd;
 }
 

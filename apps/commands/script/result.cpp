@@ -38,10 +38,11 @@ const command result_command_info{
   .name = "result",
   .brief = "report the task's result",
   .synopsis = "TEXT...",
-  .text = "The result is kept with the task; the last one counts. It may\n"
-          "have several lines, and at most 16 KiB.\n"
-          "\n"
-          "Example: coppice result 42 rows in /srv/out.csv\n",
+  .text
+  = "The result is stored with the task, and replaces any earlier result. It\n"
+    "can have several lines, and is limited to 16 KiB.\n"
+    "\n"
+    "Example: coppice result 42 rows in /srv/out.csv\n",
   .declare = nullptr,
   .prepare = prepare_result,
   .remote = false,

@@ -42,9 +42,9 @@ const command stage_command_info{
   .brief = "report the progress of a stage",
   .synopsis = "[--weight=NUMBER] PATH PERCENT [TEXT...]",
   .text
-  = "PATH names the stage and those above it, separated by /. A stage is\n"
-    "created when it is first named. The task's percentage is the weighted\n"
-    "mean of its stages.\n"
+  = "PATH is the name of the stage, after the names of its parent stages,\n"
+    "separated by /. A stage is created the first time it is reported. The\n"
+    "task's percentage is the weighted mean of its stages.\n"
     "\n"
     "Example: coppice stage --weight=3 copy/part-1 12.5\n",
   .declare = declare_stage,

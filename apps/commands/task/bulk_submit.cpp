@@ -120,7 +120,7 @@ void bulk_submit::receive() {
   // One wait is enough to know that nobody answers.
   if (unanswered_ > 0) {
     unanswered_ += x.lines.size();
-    ctx_.complain(lines + "no answer either");
+    ctx_.complain(lines + "the cluster has not confirmed these tasks either");
     return;
   }
   auto reply = ctx_.cluster().finish(x.call);

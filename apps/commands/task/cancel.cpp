@@ -32,7 +32,7 @@ const char* tell_cancelled(const cancelled_item& x) {
 void declare_cancel(po::options_description& x) {
   declare_change(x);
   x.add_options()("now", "also cancel jobs with run_if = \"always\"")(
-    "mine", "cancel all your tasks that have not ended");
+    "mine", "cancel all your unfinished tasks");
 }
 
 exit_code cancel_own_tasks(context& ctx,
@@ -48,7 +48,7 @@ exit_code cancel_own_tasks(context& ctx,
   for (auto& x : reply.list().tasks())
     ids.push_back(x.id());
   if (ids.empty())
-    ctx.complain("you have no task that has not ended");
+    ctx.complain("you have no unfinished tasks");
   return change_tasks(ctx, what, ids, json);
 }
 

@@ -100,7 +100,8 @@ exit_code change_options(context& ctx, const proto::ChangeRequest& what,
 }
 
 void declare_change_command(boost::program_options::options_description& x) {
-  x.add_options()("now", "save and restart what runs with the old options");
+  x.add_options()("now", "checkpoint and restart running attempts, so that the "
+                         "new options apply now");
   declare_change(x);
   declare_changeable(x);
 }
@@ -122,7 +123,7 @@ result<action> prepare_change_command(const arguments& args) {
 void declare_changeable(boost::program_options::options_description& x) {
   declare_task_options(x);
   x.add_options()("max-failed", text_value("N|N%"),
-                  "of a distributed job: how many pieces may fail");
+                  "for a distributed job: how many pieces may fail");
 }
 
 result<action> prepare_option_change(const arguments& args,
@@ -140,15 +141,17 @@ result<action> prepare_option_change(const arguments& args,
 
 const command change_command_info{
   .name = "change",
-  .brief = "correct options of a task that has not succeeded",
+  .brief = "change the options of a task that has not succeeded",
   .synopsis = "[options] ID... [-- COMMAND [ARGUMENT...]]",
   .text
-  = "Takes the options of 'coppice run'. Time limits, priority, attempts and\n"
-    "name apply at once, and all others from the next attempt. The checkpoint\n"
-    "and the pieces that have succeeded stay.\n"
+  = "Accepts the options of 'coppice run'. Changes to time limits, priority,\n"
+    "attempts and name apply immediately; all others apply from the next\n"
+    "attempt. The task keeps its checkpoint and the pieces that have\n"
+    "succeeded.\n"
     "\n"
-    "--input and --env replace the input or variable of that name. Other\n"
-    "options replace their whole list, and an empty value removes an option.\n"
+    "--input and --env replace only the input or variable of the same name.\n"
+    "Other repeatable options replace their whole list. An empty value\n"
+    "removes an option.\n"
     "\n"
     "Example: coppice change 1.1.42 --timeout 3d\n"
     "         coppice change 1.1.42 --ram 16G --now\n",

@@ -250,7 +250,8 @@ result<> set_private_env(const arguments& args, proto::TaskSpec& out) {
                                             : std::getenv(name.c_str());
     // The value is secret, so no error message may quote it.
     if (!value)
-      return usage_error("--private-env: you have no variable " + quote(name));
+      return usage_error("--private-env: your environment has no variable "
+                         + quote(name));
     if (!is_valid_utf8(name) || !is_valid_utf8(value))
       return usage_error("--private-env: " + quote(name) + " is not UTF-8");
     (*out.mutable_exec()->mutable_private_env())[name] = value;
@@ -263,8 +264,8 @@ result<> set_private_env(const arguments& args, proto::TaskSpec& out) {
 void declare_task_options(boost::program_options::options_description& x) {
   auto add = x.add_options();
   add("script", text_value("FILE"),
-      "send this file and run it, by its #! line or else by sh -e; - is your "
-      "standard input");
+      "upload this script and run it with its #! interpreter, or else with sh "
+      "-e; - reads the script from standard input");
   add("name", text_value("TEXT"), "name shown in lists");
   add("in", text_value("TIME"), "start after this time, e.g. 10m");
   add("at", text_value("DATE"),
@@ -283,15 +284,16 @@ void declare_run_options(boost::program_options::options_description& x) {
   auto add = x.add_options();
   declare_task_options(x);
   add("product", text_value("NAME"),
-      "product of the task (default: that of your invitation, or default)");
+      "product (team or project) of the task (default: the one in your "
+      "invitation, or 'default')");
   add("key", text_value("KEY"),
-      "idempotency key: within a product, the same key names the same task");
-  add(
-    "private-env", texts_value("KEY[=VALUE]"),
-    "set a variable whose value the cluster shows to nobody; without a value, "
-    "it has yours");
-  add("notify", "make its end an event, task-ended:PRODUCT or "
-                "task-failed:PRODUCT, that a trigger can wait for");
+      "idempotency key: submitting the same key again in a product returns the "
+      "existing task");
+  add("private-env", texts_value("KEY[=VALUE]"),
+      "set an environment variable whose value is never displayed; without a "
+      "value, it is copied from your environment");
+  add("notify", "when the task ends, send the event task-ended:PRODUCT or "
+                "task-failed:PRODUCT, which can start a trigger");
   add("after", texts_value("ID"),
       "start only when this task of the same product has succeeded; may be "
       "repeated");
@@ -299,7 +301,7 @@ void declare_run_options(boost::program_options::options_description& x) {
       "start only when this task has ended in any way; may be repeated");
   add("after-failure", texts_value("ID"),
       "start only when this task has ended without success; may be repeated");
-  add("paused", "wait until 'coppice resume' lets it start");
+  add("paused", "submit the task paused; 'coppice resume' lets it start");
   declare_split_options(x);
   add("wait,w", "show progress until the task has ended");
   add("follow,f", "print the output, and exit with the command's status");

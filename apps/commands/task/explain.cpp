@@ -52,7 +52,7 @@ result<action> prepare_explain(const arguments& args) {
 
 const command explain_command_info{
   .name = "explain",
-  .brief = "say why a task waits, or what it is doing",
+  .brief = "explain why a task is waiting, or what it is doing",
   .synopsis = "[options] ID",
   .text = "Example: coppice explain 1.1.42\n",
   .declare = declare_explain,

@@ -96,7 +96,8 @@ result<file_choice> choose_in_checkpoint(context& ctx, const file_access& how,
   auto& x = reply.value().checkpoint();
   if (x.is_old() && !what.attempt)
     ctx.complain("warning: the task has started from scratch since attempt "
-                 + std::to_string(x.head().attempt()) + " saved this");
+                 + std::to_string(x.head().attempt())
+                 + " saved this checkpoint");
   auto out = x.head().tree().empty()
                ? read_small_checkpoint(how, request, x)
                : read_checkpoint_tree(how, x.head().tree());
@@ -166,18 +167,18 @@ result<file_choice> choose_files(context& ctx, const file_access& how,
   if (x.is_removed)
     ctx.complain("warning: the outputs of some parts were removed");
   if (x.is_missed)
-    return error{
-      ec::not_found,
-      "no output of " + what.id + " matches " + quote(what.pattern)
-        + "; for a day, --attempt=last finds other files that it wrote"};
+    return error{ec::not_found, "no output of " + what.id + " matches "
+                                  + quote(what.pattern)
+                                  + "; --attempt=last finds other files that "
+                                    "the task wrote, which are kept for a day"};
   if (x.files.empty() && !x.has_succeeded)
     return salvage_outputs(ctx, how, what, x.partial_tree);
   if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
     return error{ec::not_found,
                  what.id
-                   + " has no outputs; name them with --output, "
-                     "or with 'output' in a definition; for a day, "
-                     "--attempt=last finds other files that it wrote"};
+                   + " has no outputs; name them with --output, or with "
+                     "'output' in a definition; --attempt=last finds other "
+                     "files that the task wrote, which are kept for a day"};
   if (!x.has_succeeded)
     ctx.complain("warning: " + what.id
                  + " has not succeeded; these are the "

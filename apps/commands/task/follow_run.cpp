@@ -91,7 +91,8 @@ void run_follower::cancel_if_interrupted(const std::string& id) {
   // The reply is not checked: a cancel is refused only if the task has ended.
   if (auto code = exit_code::success;
       !ctx_.ask(std::move(request), reply, code))
-    ctx_.complain("the task may go on; to stop it: coppice cancel " + id);
+    ctx_.complain("the task may still be running; to stop it: coppice cancel "
+                  + id);
 }
 
 exit_code run_follower::outcome(const std::string& id) {

@@ -49,10 +49,9 @@ result<manifest> without_untouched(context& ctx, const file_access& how,
         x.kind() == proto::FileEntry::FILE
         && ::stat(join_paths(what.folder, x.path()).c_str(), &file_info) == 0
         && stamp_of(file_info).written_ns != x.written_ns())
-      ctx.complain(
-        "warning: " + quote(x.path())
-        + " has changed here during the task, so its older output is "
-          "not fetched");
+      ctx.complain("warning: " + quote(x.path())
+                   + " was changed locally while the task ran, so it is not "
+                     "overwritten with the task's older version");
     return true;
   });
   return xs;
@@ -220,9 +219,9 @@ result<action> prepare_get(const arguments& args) {
 void declare_attempt(boost::program_options::options_description& x) {
   x.add_options()(
     "attempt", text_value("N|last"),
-    "instead of the outputs, use the folder that this attempt has "
-    "on its node: while it runs, if it did not succeed, or for a day if it "
-    "wrote files that are not outputs")(
+    "instead of the outputs, use this attempt's working folder on its node; "
+    "the folder is available while the attempt runs, if it did not succeed, or "
+    "for a day if it wrote files that are not outputs")(
     "checkpoint", "instead of the outputs, use the checkpoint in the store; "
                   "with --attempt, the one that this attempt saved");
 }
@@ -279,9 +278,10 @@ const command files_command_info{
   .brief = "list or remove the output files of a task",
   .synopsis = "[options] [ID [PATH]]",
   .text
-  = "Those of a distributed job or a run are in a folder for each piece or\n"
-    "job that has succeeded. PATH selects a file or folder, and may have\n"
-    "wildcards. Without an id, it prints how much each product has stored.\n"
+  = "The outputs of a distributed job or a run have one folder for each piece\n"
+    "or job that has succeeded. PATH selects a file or folder, and can\n"
+    "contain wildcards. Without an ID, the command prints how much storage\n"
+    "each product uses.\n"
     "\n"
     "Example: coppice files 1.1.42/work '*.csv'\n",
   .declare = declare_files,
@@ -293,9 +293,9 @@ const command get_command_info{
   .brief = "fetch the output files of a task",
   .synopsis = "[options] ID [PATH]",
   .text
-  = "Writes what 'coppice files' lists, with the same paths, and replaces\n"
-    "files of these names. If it is interrupted, the next call goes on from\n"
-    "there.\n"
+  = "Downloads the files that 'coppice files' lists, keeping their paths, and\n"
+    "overwrites local files of the same names. If the download is\n"
+    "interrupted, run the command again to resume it.\n"
     "\n"
     "Example: coppice get 1.1.42 out.json --to results\n",
   .declare = declare_get,

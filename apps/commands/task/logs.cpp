@@ -18,11 +18,11 @@ namespace {
 
 void declare_logs(po::options_description& x) {
   auto add = x.add_options();
-  add("follow,f", "continue until the task has ended");
+  add("follow,f", "keep printing new output until the task has ended");
   add("tail", text_value("N"), "begin with the last N lines");
   add("attempt", text_value("N"), "attempt to print (default: the latest)");
   add("node", text_value("NAME"),
-      "for a trigger that nodes start by themselves: the run on this node");
+      "for a trigger that each node runs itself: show the run on this node");
 }
 
 result<action> prepare_logs(const arguments& args) {
@@ -65,9 +65,9 @@ const command logs_command_info{
   .synopsis = "[options] ID | PRODUCT/TRIGGER",
   .text
   = "Prints the standard output and error of the latest attempt, unchanged.\n"
-    "With -f, it continues with new output, through further attempts. For a\n"
-    "distributed job or a run, it prints all pieces or jobs in order. The\n"
-    "name of a trigger or flow stands for its last run.\n"
+    "With -f, it keeps printing new output, including that of later attempts.\n"
+    "For a distributed job or a run, it prints all pieces or jobs in order.\n"
+    "The name of a trigger or flow selects its last run.\n"
     "\n"
     "Example: coppice logs -f --tail 20 1.1.42\n"
     "         coppice logs 1.1.5000/price/5\n"

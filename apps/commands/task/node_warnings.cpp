@@ -45,8 +45,8 @@ void warn_of_resources(context& ctx, const proto::NodesReply& all,
   };
   auto size = size_of(spec);
   if (fits_none(size))
-    return ctx.complain("warning: it books " + to_string(size)
-                        + ", and waits until a node is that large");
+    return ctx.complain("warning: the task requests " + to_string(size)
+                        + ", and will wait until a node that large joins");
   size.ram_mib = ram_to_book(asked.ram_max_bytes());
   if (fits_none(size))
     ctx.complain("warning: no node is large enough for --ram-max, so a later "

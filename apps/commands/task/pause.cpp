@@ -26,11 +26,11 @@ auto& items(const proto::Reply& x) {
 const char* tell_paused(const hold_item& x) {
   return x.state() == proto::WAITING
            ? "is paused"
-           : "is paused: what runs goes on, and nothing else begins";
+           : "is paused: running attempts continue, but no new ones start";
 }
 
 const char* tell_resumed(const hold_item&) {
-  return "goes on";
+  return "is resumed";
 }
 
 result<action> prepare_pause(const arguments& args) {
@@ -47,10 +47,11 @@ const command pause_command_info{
   .name = "pause",
   .brief = "hold tasks until they are resumed",
   .synopsis = "[options] ID...",
-  .text = "Starts no further attempts until 'coppice resume'. Running ones\n"
-          "continue.\n"
-          "\n"
-          "Example: coppice pause 1.1.42\n",
+  .text
+  = "A paused task starts no new attempts until 'coppice resume'. Attempts\n"
+    "that are already running continue.\n"
+    "\n"
+    "Example: coppice pause 1.1.42\n",
   .declare = declare_change,
   .prepare = prepare_pause,
 };
@@ -60,8 +61,8 @@ const command resume_command_info{
   .brief = "resume paused tasks",
   .synopsis = "[options] ID...",
   .text
-  = "A task that was waiting gets its whole --timeout again. To extend that\n"
-    "of a running task, use 'coppice change'.\n"
+  = "If the task was waiting, its --timeout starts again from zero. To extend\n"
+    "the time limit of a running task, use 'coppice change'.\n"
     "\n"
     "Example: coppice resume 1.1.42\n",
   .declare = declare_change,

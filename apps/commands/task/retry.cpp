@@ -32,10 +32,12 @@ auto& items_retried(const proto::Reply& x) {
 
 void declare_retry(po::options_description& x) {
   declare_change(x);
-  x.add_options()("from", text_value("JOB[,...]"),
-                  "of a run: rerun these jobs, and all that depend on them")(
-    "only", text_value("JOB[,...]"), "of a run: rerun only these jobs")(
-    "latest", "of a run: use the current definition of its flow")(
+  x.add_options()(
+    "from", text_value("JOB[,...]"),
+    "for a run of a flow: rerun these jobs, and all that depend on them")(
+    "only", text_value("JOB[,...]"),
+    "for a run of a flow: rerun only these jobs")(
+    "latest", "for a run of a flow: use the flow's current definition")(
     "keep-progress", "with --latest: jobs that have changed keep their "
                      "checkpoints and finished pieces")(
     "fresh", "drop the task's checkpoints, so that it starts from scratch");
@@ -98,8 +100,9 @@ result<action> prepare_fresh_retry(const arguments& args,
 result<action> prepare_with_options(const arguments& args,
                                     proto::SpecChange change) {
   if (args.has("from") || args.has("only") || args.has("latest"))
-    return usage_error("--from, --only and --latest take no options of a task; "
-                       "use 'coppice change' first, or correct the flow");
+    return usage_error(
+      "--from, --only and --latest cannot be combined with task options; use "
+      "'coppice change' first, or correct the flow");
   proto::ChangeRequest request;
   *request.mutable_change() = std::move(change);
   request.set_retry(true);
@@ -162,11 +165,13 @@ const command retry_command_info{
   .brief = "retry tasks that failed, timed out or were cancelled",
   .synopsis = "[options] ID... [-- COMMAND [ARGUMENT...]]",
   .text
-  = "A task keeps its id, attempts and checkpoint, and its retry policy\n"
-    "counts from zero again. In a run of a flow, only jobs that are not up to\n"
-    "date run again, as in make. The run keeps the definition that it was\n"
-    "made from, unless you add --latest. Options of 'coppice run' correct the\n"
-    "task first, as in 'coppice change'.\n"
+  = "The task keeps its id, its history of attempts and its checkpoint, and\n"
+    "its retry count starts again from zero. Options of 'coppice run' change\n"
+    "the task before the retry, as in 'coppice change'.\n"
+    "\n"
+    "In a run of a flow, only jobs that are not up to date run again, as in\n"
+    "make. The run keeps its original flow definition unless you add\n"
+    "--latest.\n"
     "\n"
     "Example: coppice retry 1.1.42\n"
     "         coppice retry 1.1.42 --ram 16G\n"

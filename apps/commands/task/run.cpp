@@ -153,14 +153,14 @@ Runs a command on a worker, without a shell, and prints the id of its task.
 The command starts in an empty folder: send it files with --input.
 
 Files:      --input PATH          send this file or folder; may be repeated
-            --output PATH         keep this; 'coppice get ID' fetches it
+            --output PATH         store this path; 'coppice get ID' fetches it
             --resume PATH         give this restart file to the next attempt
 Software:   --script FILE         send this script and run it
             --setup FILE          conda environment or requirements.txt
             --env KEY=VALUE       set an environment variable
 Resources:  --cpus N, --ram SIZE, --gpus N
-Limits:     --timeout TIME        over all attempts, such as 2h
-            --attempts N          how often it may fail (default 3)
+Limits:     --timeout TIME        total for all attempts, such as 2h
+            --attempts N          tries before the task fails (default 3)
 When:       --after ID            start when this task has succeeded
             --split N|@FILE       run N times, or once for each line
 Watching:   -w, --wait            show progress until the task has ended
@@ -185,7 +185,7 @@ const command run_command_info{
     "\n"
     "With --follow, it behaves as if the command ran here: it prints the\n"
     "output as it comes, and exits with the command's status, or with 124 for\n"
-    "a timeout, 127 if it cannot start, and 125 for trouble in the cluster.\n"
+    "a timeout, 127 if it cannot start, and 125 for an error in the cluster.\n"
     "The id goes to standard error, and Ctrl-C cancels the task. If it\n"
     "succeeds, its --output files are fetched into the current folder.\n"
     "\n"

@@ -47,7 +47,7 @@ exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
       format != first_tables_format && format < files_format)
     return exit_code::success;
   if (auto code = exit_code::success;
-      !ctx.expect_format({files_format, "so many items"}, code))
+      !ctx.expect_format({files_format, "this many --split items"}, code))
     return code;
   file_transfer transfer{ctx, "", effective_product(spec)};
   auto done = check_items(spec.split());

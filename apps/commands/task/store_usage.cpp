@@ -52,8 +52,8 @@ exit_code show_store(context& ctx, bool json) {
   ctx.out << render_bytes(x.own_bytes()) << " on the managers, "
           << render_bytes(x.bucket_bytes()) << " in buckets\n";
   if (x.own_bytes() > 0 && x.max_own_bytes() > 0)
-    ctx.out << "the managers take up to " << render_bytes(x.max_own_bytes())
-            << '\n';
+    ctx.out << "the managers can store up to "
+            << render_bytes(x.max_own_bytes()) << '\n';
   request.mutable_products();
   if (!x.products().empty() && ctx.ask(request, reply, code))
     ctx.out << '\n' << render_file_usage(x, reply.products());
@@ -79,7 +79,7 @@ exit_code free_outputs(context& ctx, const std::string& id, bool json) {
     ctx.out << "removed " << x.files()
             << (x.files() == 1 ? " file, " : " files, ")
             << render_bytes(x.bytes())
-            << "; what no other task uses is freed after files.grace\n";
+            << "; data that no other task uses is freed after files.grace\n";
   return exit_code::success;
 }
 

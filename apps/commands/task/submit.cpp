@@ -20,9 +20,9 @@ namespace {
 
 void declare_submit(po::options_description& x) {
   x.add_options()("wait,w", "show progress until all tasks have ended")(
-    "json",
-    "print a JSON object per task: id, and duplicate if its key was known")(
-    "quiet,q", "print only errors, for cron");
+    "json", "print a JSON object per task: its id, and 'duplicate' if its "
+            "idempotency key was already used")("quiet,q",
+                                                "print only errors, for cron");
 }
 
 struct submit_order {

@@ -42,12 +42,12 @@ void declare_tasks(po::options_description& x) {
     "of", text_value("ID"),
     "the pieces of this distributed job, or the jobs of this run")(
     "failed",
-    "only tasks that failed or timed out, with the cause, the latest "
-    "end first")("all", "show all tasks")("newest", "show the newest first")(
+    "only tasks that failed or timed out, with the cause, most recently ended "
+    "first")("all", "show all tasks")("newest", "show the newest first")(
     "since", text_value("TIME"),
     "only tasks submitted within this time, e.g. 24h, the newest first; with "
-    "--failed: that ended within it")("json", "print one JSON object per line")(
-    "stale", stale_help);
+    "--failed: tasks that ended within this time")(
+    "json", "print one JSON object per line")("stale", stale_help);
 }
 
 void print(context& ctx, const task_list_options& what,
@@ -86,8 +86,9 @@ exit_code list(context& ctx, task_list_options what) {
       ctx.note_age(reply);
     if (first && what.request.by_end() && !reply.list().by_end()
         && !reply.list().tasks().empty())
-      ctx.complain("these are listed by their submit, until all managers have "
-                   "run this version for cluster.upgrade_after");
+      ctx.complain(
+        "the tasks are sorted by submit time instead of end time, until all "
+        "managers have run this version for cluster.upgrade_after");
     if (first || !reply.list().tasks().empty())
       print(ctx, what, reply.list());
     // A heading without rows would look as if something was missing.
@@ -220,8 +221,8 @@ const command tasks_command_info{
   .brief = "list tasks",
   .synopsis = "[options]",
   .text
-  = "Without options, it shows the tasks that have not ended, then the latest\n"
-    "others. With any option, it lists them in the order of their ids.\n"
+  = "Without options, lists the unfinished tasks, followed by the most recent\n"
+    "finished ones. With any option, lists tasks in the order of their ids.\n"
     "\n"
     "Example: coppice tasks --product=reports --state=running\n"
     "         coppice tasks --failed --since 24h\n",

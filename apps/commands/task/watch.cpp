@@ -186,7 +186,7 @@ exit_code watch(context& ctx, std::vector<std::string> ids) {
     for (auto& x : reply.list().tasks())
       ids.push_back(x.id());
     if (ids.empty()) {
-      ctx.out << "no task is unfinished\n";
+      ctx.out << "there are no unfinished tasks\n";
       return exit_code::success;
     }
   }
@@ -249,8 +249,8 @@ const command watch_command_info{
   .brief = "show the progress of tasks until all have ended",
   .synopsis = "[options] [ID...]",
   .text
-  = "Without an id, it watches all unfinished tasks. It draws bars on a\n"
-    "terminal, and prints a line for each change elsewhere. It continues when\n"
+  = "Without an ID, watches all unfinished tasks. On a terminal it draws\n"
+    "progress bars; otherwise it prints one line per change. It reconnects if\n"
     "the node restarts, and exits with 1 if a task failed, timed out or was\n"
     "cancelled.\n"
     "\n"

@@ -112,7 +112,8 @@ CAF_TEST(what is not understood is named in one line) {
   says({"change", "1.1.1"}, "name what to change");
   says({"change", "1.1.1", "--product=p"}, "--product");
   says({"change", "1.1.1", "--timeout=soon"}, "--timeout");
-  says({"retry", "1.1.1", "--latest", "--ram=1G"}, "take no options");
+  says({"retry", "1.1.1", "--latest", "--ram=1G"},
+       "cannot be combined with task options");
   says({"retry", "1.1.1", "--keep-progress"}, "--latest");
   says({"task"}, "task id");
   says({"task", "1.1"}, "'1.1'");

@@ -155,7 +155,7 @@ def check_local_edit(trial):
         (trial.home / "job/code").write_text("new")
         os.utime(trial.home / "job/code", (1e9, 1e9))  # An old date, as if the file had been moved here.
         (trial.top / "go").touch()
-    assert followed.result().returncode == 0 and "'job/code' has changed here" in followed.result().stderr
+    assert followed.result().returncode == 0 and "'job/code' was changed locally" in followed.result().stderr
     assert (trial.home / "job/code").read_text() == "new" and (trial.home / "job/made").exists()
     printed = trial.run(
         "run", "--follow", "--input=job/code", "--exclude=*.pt", "--output=job/*", "--", "sh", "-c",

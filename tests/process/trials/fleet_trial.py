@@ -97,7 +97,7 @@ def silence(*place):
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
         eventually(lambda: idle.name not in x.rows("nodes"), "the idle one is forgotten", pause=0.3)
-        assert "stays" in x.run("forget", "--down").stderr and x.rows("nodes")[busy.name]["state"] == "down"
+        assert "not forgotten" in x.run("forget", "--down").stderr and x.rows("nodes")[busy.name]["state"] == "down"
         x.ask("status", "--check")
         for pid in pids:
             os.kill(pid, signal.SIGCONT)

@@ -83,7 +83,7 @@ def warnings(*place):
         (top / ".gitignore").write_text(".env\nout\n")
         run = [x.binary, "run", "-f", "--input=.", "--output=out", "--script=-"]
         done = output(x, top, *run, "--exclude=!a", text="ls -A\r\ntouch out\r\n")
-        assert ".env" in done.stdout and "names: '.env'" in done.stderr and "exceptions work only" in done.stderr
+        assert ".env" in done.stdout and "names: '.env'" in done.stderr and "patterns work only" in done.stderr
         done = output(x, top, *run, "--exclude-from=.gitignore", text="ls -A; echo new >out")
         assert done.stdout == ".gitignore\n" and "warning" not in done.stderr and (top / "out").read_text() == "new\n"
         flow = 'flow = "p/f"\n[jobs.a]\ncommand = "true"\n'

@@ -39,7 +39,7 @@ def names(*place):
         for options in ["--diff"], []:
             lines = x.ask("apply", *options, file).strip().split("\n  ")[1:]
             assert lines == ["changes cron", "job b changes ram, split", "job c is new", "job old is removed"], lines
-        assert "as it was" in x.ask("apply", "--diff", file)
+        assert "is unchanged" in x.ask("apply", "--diff", file)
         x.ask("trigger", "fire", "etl/day")
         x.says("b, piece 0 (bad.csv), on v, exit 1")
         assert json.loads(x.ask("task", "--json", "etl/day"))["state"] == "FAILED"

@@ -128,7 +128,7 @@ def check_bookings(trial):
     eventually(lambda: (x := trial.resources()).get("promisedRamBytes") == str(600 * MIB)
                and x.get("promisedGpus") == 1 and "usedRamBytes" in x, "the figures of the node")
     too_large = trial.run("run", "--ram=1.5G", "--", "true")
-    assert "it books 1536 MiB, and waits" in too_large.stderr, too_large
+    assert "the task requests 1536 MiB, and will wait" in too_large.stderr, too_large
     trial.await_explanation(too_large.stdout.strip(), "no node is large enough")
     assert "4,7" not in trial.run("logs", "p/own").stdout
     for gate in "first", "second":
