@@ -159,9 +159,10 @@ private:
     auto own = time_zone::find(options_.zone);
     if (!own || (found && found.value().name() == own.value().name()))
       return;
-    auto text = "Debian's cron ignores CRON_TZ; if this crontab ran there, its "
-                "times move unless you change 'zone' from "
-                + in_quotes(zone_) + " to " + in_quotes(own.value().name());
+    auto text
+      = "Debian's cron ignores CRON_TZ; if this crontab ran there, its jobs "
+        "will run at different times unless you change 'zone' from "
+        + in_quotes(zone_) + " to " + in_quotes(own.value().name());
     comment(text + ".");
     out_.warnings.push_back(options_.file + ":" + std::to_string(line_) + ": "
                             + text);

@@ -76,8 +76,8 @@ void keep_flow_options(toml_reader& in, toml_reader::key_readers& keys) {
     if (std::ranges::find(usable, option.key) == usable.end())
       std::ranges::find(keys, option.key, [](auto& x) { return x.first; })
         ->second
-        = in.ignore(
-          "a job that runs a flow does not have it; set it in that flow");
+        = in.ignore("a job that runs a flow does not support this option; set "
+                    "it in that flow");
 }
 
 void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
@@ -149,7 +149,7 @@ void flow_reader::finish() {
   if (auto* x = defaults_ ? find_key(*defaults_, "ram_max") : nullptr;
       x && std::ranges::none_of(out_.jobs(), grows))
     in_.warn("defaults.ram_max", *x,
-             "has no effect: no job has a 'ram' that is less");
+             "has no effect: no job has a 'ram' that is less than this value");
 }
 
 } // namespace coppice

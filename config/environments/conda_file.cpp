@@ -153,7 +153,8 @@ result<> read_pip_section(const YAML::Node& section, conda_plan& out) {
     return bad_conda_line(section, "'pip' must be a list, as in '- NAME'");
   for (const auto& x : section) {
     if (!x.IsScalar())
-      return bad_conda_line(x, "this is not a requirement for pip");
+      return bad_conda_line(
+        x, "this is not a requirement for pip; write 'NAME==VERSION'");
     out.pip_requirements += x.Scalar() + '\n';
   }
   return ok();
@@ -194,7 +195,8 @@ result<> read_conda_variables(const YAML::Node& all, conda_plan& out) {
     if (name.empty() || name.find_first_of("= ") != name.npos || name[0] == '-'
         || (name + value).find('\0') != name.npos
         || !(x.second.IsScalar() || x.second.IsNull()))
-      return bad_conda_line(x.first, "this is not a variable with a text");
+      return bad_conda_line(
+        x.first, "this is not a valid variable; write 'NAME: VALUE'");
     out.variables[name] = value;
   }
   return ok();

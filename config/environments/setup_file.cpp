@@ -47,8 +47,8 @@ result<> check_requirements(const std::string& text) {
     if (line.starts_with("-e") || line.starts_with("--ed"))
       return bad_setup(
         in_quotes(line)
-        + " is an editable install, whose code would not be there later; "
-          "send the code as an input, or install it without -e");
+        + " is an editable install, whose code would be missing when the task "
+          "runs; send the code as an input, or install it without -e");
   return ok();
 }
 

@@ -125,7 +125,7 @@ result<> check_version(const fs::path& file) {
   if (*version > data_format)
     return refuse(ec::corrupt_store, file.parent_path(),
                   "was written by a newer version of Coppice: its format is "
-                    + std::to_string(*version) + ", this version knows "
+                    + std::to_string(*version) + ", this version supports "
                     + std::to_string(data_format));
   if (*version < data_format)
     return refuse(

@@ -41,9 +41,9 @@ option optional_unless_keyword(heading x, const char* value_name,
 void add_file_store(std::vector<option>& xs) {
   xs.push_back(optional_unless_keyword<proto::Bucket>(
     {"files.store",
-     "Where new files of tasks are kept: on the managers, in an "
-     "S3 bucket, or in a folder of a shared file system. Workers "
-     "use it only to reach that folder directly."},
+     "Where new task files are stored: on the managers, in an S3 bucket, or in "
+     "a folder on a shared file system. A worker needs this option only to "
+     "access that folder directly."},
     "managers|s3://BUCKET/PREFIX|/PATH", "managers",
     [](auto& x) -> auto& { return x.files.store; }, s3::parse_store,
     s3::describe_store));
@@ -59,14 +59,15 @@ void add_file_store(std::vector<option>& xs) {
     [](auto& x) -> auto& { return x.files.region; }, parse_name,
     [](const std::string& x) { return x; }));
   xs.push_back(file_or_none(
-    {"files.keys", "File with the keys for the bucket, in the format of "
-                   "~/.aws/credentials. Managers need it; a worker without it "
-                   "reaches the bucket through them."},
+    {"files.keys", "File with the access keys for the bucket, in the format of "
+                   "~/.aws/credentials. Managers need this file; a worker "
+                   "without it accesses the bucket through the managers."},
     [](auto& x) -> auto& { return x.files.keys; }));
   xs.push_back(yes_or_no(
     {"files.clean_restored",
      "Whether to delete unused objects that the cluster wrote to a bucket "
-     "before it was restored. Only if the former cluster is gone for good."},
+     "before the cluster was restored from a backup. Enable this only if the "
+     "original cluster will never run again."},
     [](auto& x) -> auto& { return x.files.clean_restored; }));
 }
 
@@ -88,8 +89,8 @@ void add_file_limits(std::vector<option>& xs) {
      "smallest manager's disk, and at least 10GiB."},
     [](auto& x) -> auto& { return x.files.max_total_bytes; });
   xs.push_back(optional_unless_keyword<std::chrono::milliseconds>(
-    {"files.grace", "How long files are kept after the last task or definition "
-                    "that names them. 'auto' is 10m, or 7d with files.store."},
+    {"files.grace", "How long files are kept once no task or definition refers "
+                    "to them. 'auto' is 10m, or 7d with files.store."},
     "DURATION|auto", "auto", [](auto& x) -> auto& { return x.files.grace; },
     [](auto x) {
       return parse_duration(x,
@@ -98,8 +99,8 @@ void add_file_limits(std::vector<option>& xs) {
     format_duration));
   size_or_auto(
     {"files.cache",
-     "Disk space for the files that a worker has fetched or stored. 'auto' is "
-     "a tenth of its disk, and at least 2GiB."},
+     "Disk space for a worker's cache of the files that it has downloaded or "
+     "uploaded. 'auto' is a tenth of its disk, and at least 2GiB."},
     [](auto& x) -> auto& { return x.files.cache_bytes; });
 }
 
@@ -117,13 +118,15 @@ result<> check_file_options(const node_config& x) {
   auto& files = x.files;
   auto is_s3 = files.store && files.store->folder().empty();
   if (!is_s3 && !files.endpoint.empty())
-    return refuse("files.endpoint", files.store
-                                      ? "has no effect on a folder"
-                                      : "has no effect without files.store");
+    return refuse(
+      "files.endpoint",
+      files.store ? "has no effect on a folder; it applies only to an S3 bucket"
+                  : "has no effect without files.store");
   if (!is_s3 || !x.node.roles.manager)
     return ok();
   if (files.keys.empty())
-    return refuse("files.store", "a manager needs files.keys for it");
+    return refuse("files.store",
+                  "a manager needs files.keys to access this bucket");
   if (auto keys = s3::read_keys(files.keys, files.store->name()); !keys)
     return refuse("files.store", keys.error().message);
   return ok();

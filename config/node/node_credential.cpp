@@ -122,7 +122,7 @@ void add_troubles(const node_config& config, const node_security& x,
     if (trouble)
       out.push_back(*trouble);
   if (!x.keys && has_credential(config))
-    out.push_back("it uses its credential only after 'coppice regenerate "
+    out.push_back("the node uses its credential only after 'coppice regenerate "
                   + config.node.id + "'");
 }
 

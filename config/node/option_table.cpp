@@ -41,74 +41,75 @@ void add_node(std::vector<option>& xs) {
     parse_host_port, [](const host_port& x) { return to_string(x); }));
   xs.push_back(make(
     {"node.advertise",
-     "Address at which others reach this node, if that is not the one it "
-     "listens on, as behind NAT. The port may be left out."},
+     "Address at which other machines reach this node, if it differs from "
+     "node.listen, for example behind NAT. The port is optional."},
     "HOST:PORT", "", [](auto& x) -> auto& { return x.node.advertise; },
     parse_advertised,
     [](const host_port& x) { return x.host.empty() ? "" : to_string(x); }));
   xs.push_back(yes_or_no(
     {"node.insecure",
      "Trusts everyone who connects without TLS. A node without a credential "
-     "needs it for a node.listen that other machines can reach; one with a "
-     "credential, while its cluster switches to TLS."},
+     "needs this if other machines can reach node.listen. A node with a "
+     "credential needs it only while its cluster switches to TLS."},
     [](auto& x) -> auto& { return x.node.insecure; }));
   xs.back().is_switch = true;
   xs.push_back(file_or_none(
     {"node.join",
-     "File from 'coppice tls invite fleet'. The node is then a worker of that "
-     "fleet, and needs no other option. It has a folder of its own in "
-     "data.dir, or else in $TMPDIR or /var/tmp, until it stops."},
+     "Invitation file from 'coppice tls invite fleet'. The node joins that "
+     "fleet as a worker, and needs no other option. Until it stops, it uses a "
+     "temporary folder in data.dir, or else in $TMPDIR or /var/tmp."},
     [](auto& x) -> auto& { return x.node.join; }));
   xs.push_back(make(
     {"http.listen",
-     "Address of a gateway's HTTP API. Other machines are served once there "
-     "are tokens ('coppice token'). It speaks HTTPS if the node has a "
+     "Address of a gateway's HTTP API. Other machines can use the API once a "
+     "token exists ('coppice token'). The gateway uses HTTPS if the node has a "
      "credential or http.certificate. Port 0 picks a free one."},
     "HOST:PORT", "", [](auto& x) -> auto& { return x.http.listen; },
     parse_host_port, [](const host_port& x) { return to_string(x); }));
   xs.push_back(make(
     {"http.dashboard",
-     "Address of a gateway's dashboard, and of its HTTP API without services; "
-     "or none. Access is as for http.listen. If the port is taken, the node "
-     "starts anyway."},
+     "Address of a gateway's dashboard, or none. This port also serves the "
+     "HTTP API, but not services. The access rules of http.listen apply. If "
+     "the port is taken, the node starts without the dashboard."},
     "HOST:PORT|none", "", [](auto& x) -> auto& { return x.http.dashboard; },
     parse_port_or_none, show_port_or_none));
   xs.push_back(make(
     {"http.public",
      "Address at which a gateway serves services with access = public, and "
-     "nothing else: no API, no metrics, no dashboard; or none. It may be one "
-     "that other machines can reach."},
+     "nothing else: no API, no metrics, no dashboard; or none. This address "
+     "may be exposed to other machines."},
     "HOST:PORT|none", "", [](auto& x) -> auto& { return x.http.public_listen; },
     parse_port_or_none, show_port_or_none));
   xs.push_back(count(
-    {"http.max_connections", "Maximum number of client connections to a "
-                             "gateway; http.public may have as many again. "
-                             "Each takes an open file, and a second one while "
-                             "it uses a service."},
+    {"http.max_connections",
+     "Maximum number of client connections to a gateway; the same limit "
+     "applies separately to http.public. Each connection uses one file "
+     "descriptor, or two while it is forwarded to a service."},
     {1, 1'000'000}, [](auto& x) -> auto& { return x.http.max_connections; }));
   xs.push_back(file_or_none(
     {"http.access_log",
      "File to which a gateway appends a line of JSON for each request; or "
-     "none. Its folder must exist. It may be rotated at any time."},
+     "none. The folder must exist. The file may be rotated at any time."},
     [](auto& x) -> auto& { return x.http.access_log; }));
 }
 
 void add_tls(std::vector<option>& xs) {
   xs.push_back(file_or_none(
     {"http.certificate",
-     "PEM file with a gateway's certificate for HTTPS and those of its "
-     "issuers, instead of the node's credential. For several sites, it may "
-     "have several with their keys, or be a folder of such files. It is read "
-     "again when it changes."},
+     "PEM file with the certificate chain that a gateway uses for HTTPS "
+     "instead of the node's credential. For several sites, use a file with "
+     "several certificates and their keys, or a folder of such files. Changed "
+     "files are reloaded automatically."},
     [](auto& x) -> auto& { return x.http.certificate; }));
   xs.push_back(file_or_none(
-    {"http.key", "PEM file with the private key of http.certificate, unless "
-                 "that has the key, too."},
+    {"http.key", "PEM file with the private key of http.certificate. Not "
+                 "needed if the certificate file also contains the key."},
     [](auto& x) -> auto& { return x.http.key; }));
   xs.push_back(yes_or_no(
     {"http.plain",
      "Whether a gateway with HTTPS also serves plain HTTP to other machines, "
-     "such as a proxy. It always does to its own, and with node.insecure."},
+     "such as a proxy. Plain HTTP is always allowed from the gateway's own "
+     "machine, and with node.insecure."},
     [](auto& x) -> auto& { return x.http.plain; }));
   xs.push_back(make(
     {"http.redirect",
@@ -122,18 +123,19 @@ void add_tls(std::vector<option>& xs) {
      "'certbot --webroot -w FOLDER'."},
     [](auto& x) -> auto& { return x.http.webroot; }));
   xs.push_back(folder_option(
-    {"tls.dir", "Folder for the node's credential; with one, it uses TLS. By "
-                "default, data.dir with '.tls' appended."},
+    {"tls.dir",
+     "Folder for the node's credential (its key and certificate). A node that "
+     "has a credential uses TLS. By default, data.dir with '.tls' appended."},
     [](auto& x) -> auto& { return x.tls.dir; }));
   xs.push_back(duration(
-    {"tls.validity", "How long the credentials last that a manager signs. "
-                     "Holders renew theirs after a third of that."},
+    {"tls.validity",
+     "How long the credentials that a manager signs are valid. Nodes and "
+     "clients renew their credentials after a third of this time."},
     {10s, 24h * 3650}, [](auto& x) -> auto& { return x.tls.validity; }));
   xs.push_back(make(
-    {"tls.hosts",
-     "Names and addresses by which a gateway is reached with HTTPS, separated "
-     "by commas. Its id, its host name and the addresses it listens on are "
-     "known already."},
+    {"tls.hosts", "Additional host names and addresses for a gateway's HTTPS "
+                  "certificate, separated by commas. The node's id, host name "
+                  "and listen addresses are always included."},
     "LIST", "", [](auto& x) -> auto& { return x.tls.hosts; }, parse_hosts,
     [](const std::vector<std::string>& hosts) {
       std::string out;
@@ -150,7 +152,8 @@ void add_data(std::vector<option>& xs) {
     [](auto& x) -> auto& { return x.data.dir; }));
   xs.push_back(yes_or_no(
     {"data.create", "Whether to create data.dir if it is missing. With 'no', a "
-                    "node whose disk is not mounted does not start empty."},
+                    "node whose disk is not mounted refuses to start, instead "
+                    "of starting without its data."},
     [](auto& x) -> auto& { return x.data.create; }));
   xs.push_back(make(
     {"log.level", "Lowest level that is logged: debug, info, warn or error."},
@@ -159,11 +162,11 @@ void add_data(std::vector<option>& xs) {
   xs.push_back(size(
     {"storage.reserve",
      "Free disk space below which a manager refuses new work, and a worker "
-     "holds up tasks whose inputs do not fit."},
+     "delays tasks whose inputs do not fit."},
     {0, TiB}, [](auto& x) -> auto& { return x.storage.reserve_bytes; }));
   xs.push_back(size(
-    {"storage.map_size",
-     "Initial address space of each database, which grows by itself."},
+    {"storage.map_size", "Initial size of the memory map of each database. The "
+                         "map grows automatically."},
     {MiB, TiB}, [](auto& x) -> auto& { return x.storage.map_size_bytes; }));
 }
 
@@ -176,26 +179,29 @@ void add_task(std::vector<option>& xs) {
      "Time between SIGTERM and SIGKILL for a cancelled command."},
     {0ms, 1h}, [](auto& x) -> auto& { return x.task.term_grace; }));
   xs.push_back(duration(
-    {"history.keep", "How long a task and its attempts are kept after its end, "
-                     "but at least for dedupe.window."},
+    {"history.keep", "How long a task and its attempts are kept after the task "
+                     "ends. They are always kept for at least dedupe.window."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.history.keep; }));
   xs.push_back(duration(
-    {"history.firings", "How long the firings of triggers are remembered, so "
-                        "that none happens twice."},
+    {"history.firings",
+     "How long the cluster remembers each firing of a trigger, so that the "
+     "trigger does not fire twice for the same time or event."},
     {24h, 24h * 3650}, [](auto& x) -> auto& { return x.history.firings; }));
   xs.push_back(duration(
     {"dedupe.window",
-     "Minimum time for which an idempotency key and its task "
-     "are kept after the end of the task. Also for keys of events."},
+     "Minimum time for which an idempotency key and its task are kept after "
+     "the task ends. This also applies to the idempotency keys of events."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.dedupe.window; }));
   xs.push_back(duration(
-    {"lease.duration", "Silence after which a worker loses its attempts. "
-                       "Commands may get longer."},
+    {"lease.duration",
+     "How long a worker may be unreachable before its attempts count as lost. "
+     "For commands, the wait can be longer: see lease.patience."},
     {100ms, 1h}, [](auto& x) -> auto& { return x.lease.duration; }));
   xs.push_back(duration(
     {"lease.patience",
-     "The longest wait for the command of a silent worker, however much work "
-     "is at stake. 0s: no longer than lease.duration."},
+     "Maximum time to wait for an unreachable worker before its command counts "
+     "as lost. The wait grows with the running time since the command's last "
+     "checkpoint. 0s: wait only for lease.duration."},
     {0s, 24h * 7}, [](auto& x) -> auto& { return x.lease.patience; }));
   xs.push_back(duration(
     {"keepalive.interval", "How often a worker renews its leases and reports "
@@ -203,33 +209,36 @@ void add_task(std::vector<option>& xs) {
     {10ms, 10min}, [](auto& x) -> auto& { return x.keepalive.interval; }));
   xs.push_back(duration(
     {"keepalive.limit",
-     "Silence after which a node is down. Nodes send five keep-alives in this "
-     "time. Only the managers' setting counts."},
+     "How long a node may be unreachable before it is marked as down. Nodes "
+     "send five keep-alives in this time. Only the managers' setting applies."},
     {300ms, 1h}, [](auto& x) -> auto& { return x.keepalive.limit; }));
 }
 
 void add_quarantine(std::vector<option>& xs) {
   xs.push_back(count(
     {"quarantine.failures",
-     "A worker on which this many different tasks in a row fail fast is "
-     "quarantined: it gets only a trial now and then. 0 means never."},
+     "Number of different tasks in a row that must fail fast on a worker "
+     "before it is quarantined. A quarantined worker gets only occasional test "
+     "tasks. 0 disables quarantine."},
     {0, 1'000}, [](auto& x) -> auto& { return x.quarantine.failures; }));
   xs.push_back(duration(
-    {"quarantine.fast", "A failure counts as fast up to this long after the "
-                        "worker got the attempt."},
+    {"quarantine.fast", "An attempt counts as failing fast if it fails within "
+                        "this time after the worker received it."},
     {1ms, 1h}, [](auto& x) -> auto& { return x.quarantine.fast; }));
   xs.push_back(duration(
     {"quarantine.backoff",
-     "Quarantine before the first trial. Each trial that fails fast doubles "
-     "it, up to 30 min, or this value if it is longer."},
+     "Delay before a quarantined worker gets its first test task. The delay "
+     "doubles each time a test task fails fast, up to 30 min, or up to this "
+     "value if it is longer."},
     {1ms, 24h}, [](auto& x) -> auto& { return x.quarantine.backoff; }));
 }
 
 void add_regeneration(std::vector<option>& xs) {
   xs.push_back(yes_or_no(
     {"regeneration.automatic",
-     "Whether to regenerate worn nodes and services without being asked. In "
-     "this section, only the managers' settings count."},
+     "Whether to automatically regenerate (restart without losing work) nodes "
+     "and services that degrade, for example by leaking memory. In this "
+     "section, only the managers' settings apply."},
     [](auto& x) -> auto& { return x.regeneration.automatic; }));
   xs.push_back(count(
     {"regeneration.max_parallel",
@@ -237,63 +246,69 @@ void add_regeneration(std::vector<option>& xs) {
     {1, 1'000}, [](auto& x) -> auto& { return x.regeneration.max_parallel; }));
   xs.push_back(count(
     {"regeneration.capacity_floor",
-     "Percentage of all workers that must be healthy without the one to "
-     "regenerate. Does not apply to a single worker, or on request."},
+     "Percentage of all workers that must remain healthy while a worker is "
+     "regenerated. Does not apply if there is only one worker, or to a manual "
+     "regeneration."},
     {0, 100}, [](auto& x) -> auto& { return x.regeneration.capacity_floor; }));
   xs.push_back(duration(
     {"regeneration.cooldown",
-     "Minimum time before the same target is regenerated again, except on "
-     "request. It doubles after each one that did not help."},
+     "Minimum time before the same node or service instance is automatically "
+     "regenerated again. The time doubles after each regeneration that did not "
+     "help."},
     {0ms, 24h * 365},
     [](auto& x) -> auto& { return x.regeneration.cooldown; }));
   xs.push_back(duration(
     {"regeneration.every",
-     "Age by which regeneration.automatic regenerates a node, worn or not. "
-     "Each node has its own, at least three quarters of this, so that they "
-     "take turns. 0 means never."},
+     "Maximum uptime before regeneration.automatic regenerates a node, even a "
+     "healthy one. Each node is due between three quarters of this time and "
+     "all of it, so that nodes take turns. 0 means never."},
     {0ms, 24h * 365}, [](auto& x) -> auto& { return x.regeneration.every; }));
   xs.push_back(make(
     {"regeneration.quiet",
-     "Hours in UTC without regenerations, except at a limit or on request: "
-     "08:00-18:00, or 22:00-06:00 over midnight; or never."},
+     "Daily hours in UTC in which a regeneration starts only manually or when "
+     "a limit is reached: for example 08:00-18:00, or 22:00-06:00 over "
+     "midnight; or never."},
     "HH:MM-HH:MM", "", [](auto& x) -> auto& { return x.regeneration.quiet; },
     parse_daily_hours, show_daily_hours));
   xs.push_back(duration(
     {"regeneration.drain",
-     "Time for the tasks of a node to move at a checkpoint, or to end, before "
-     "it is regenerated. The rest are stopped and retried."},
+     "How long a node's tasks have to finish, or to move to another node at a "
+     "checkpoint, before the node is regenerated. The remaining tasks are "
+     "stopped and retried."},
     {0ms, 24h * 30}, [](auto& x) -> auto& { return x.regeneration.drain; }));
 }
 
 void add_ageing(std::vector<option>& xs) {
   xs.push_back(duration(
-    {"ageing.warm_up", "Growth in this time after the start of a process is "
-                       "ignored, because caches fill first."},
+    {"ageing.warm_up", "How long after a process starts its growth, such as in "
+                       "memory use, is ignored while its caches fill."},
     {1s, 24h * 30}, [](auto& x) -> auto& { return x.ageing.warm_up; }));
   xs.push_back(duration(
     {"ageing.resolution",
-     "Growth is measured by the lowest values in spans of this length and "
-     "longer. Finding it takes at least 18 spans, or 10 once more than half of "
-     "the room is taken."},
+     "Shortest interval for detecting growth, such as a memory leak, by "
+     "comparing the lowest value of each interval. Detection takes at least 18 "
+     "intervals, or 10 once more than half of the headroom below the limit is "
+     "used."},
     {100ms, 1h}, [](auto& x) -> auto& { return x.ageing.resolution; }));
   xs.push_back(size(
     {"ageing.memory_limit",
-     "Memory that the node may use. It is regenerated when it reaches this, or "
-     "grows towards it. 0 means the memory of the machine, or of its control "
-     "group. Service processes have their own limit."},
+     "Memory that the node may use. The node is regenerated when its memory "
+     "use reaches this limit, or keeps growing towards it. 0 means the memory "
+     "of the machine, or of its control group. Service processes have their "
+     "own limit."},
     {0, TiB}, [](auto& x) -> auto& { return x.ageing.memory_limit; }));
   xs.push_back(duration(
     {"ageing.latency_limit",
      "A service process is regenerated when its latency without load keeps "
-     "growing and will reach this, or 16 times the initial latency if that is "
-     "more. 0 ignores latency."},
+     "growing and will reach this limit, or 16 times the initial latency if "
+     "that is more. 0 ignores latency."},
     {0ms, 24h}, [](auto& x) -> auto& { return x.ageing.latency_limit; }));
 }
 
 void add_raft(std::vector<option>& xs) {
   xs.push_back(duration(
-    {"raft.election_timeout",
-     "How long a manager waits for its leader before it stands for election."},
+    {"raft.election_timeout", "How long a manager waits to hear from its "
+                              "leader before it starts an election."},
     {20ms, 1min}, [](auto& x) -> auto& { return x.raft.election_timeout; }));
   xs.push_back(duration(
     {"raft.heartbeat", "Interval between the heartbeats of a leader. At most "
@@ -301,8 +316,9 @@ void add_raft(std::vector<option>& xs) {
     {5ms, 10s}, [](auto& x) -> auto& { return x.raft.heartbeat; }));
   xs.push_back(count(
     {"raft.trailing_entries",
-     "Number of log entries kept for managers that are behind, up to 64 MiB. "
-     "One that lacks more gets all of the leader's tables."},
+     "Number of log entries kept for managers that are behind, up to 64 MiB. A "
+     "manager that is further behind receives a full snapshot from the "
+     "leader."},
     {1, 1'000'000}, [](auto& x) -> auto& { return x.raft.trailing_entries; }));
 }
 
@@ -315,21 +331,21 @@ void add_cluster(std::vector<option>& xs) {
     [](const std::string& x) { return x; }));
   xs.push_back(make(
     {"cluster.managers",
-     "All managers that found the cluster together, including this one: "
-     "NAME=HOST:PORT, separated by commas, the same list on each. By default, "
-     "this is the only manager."},
+     "The managers that create the cluster together, including this one, as "
+     "NAME=HOST:PORT separated by commas. Use the same list on each manager. "
+     "By default, this is the only manager."},
     "LIST", "", [](auto& x) -> auto& { return x.cluster.managers; },
     parse_managers, show_managers));
   xs.push_back(count(
     {"cluster.shards",
-     "Number of shards for the tasks, each with its own log and leader. The "
-     "same on all managers. A higher number takes effect when the managers "
-     "restart, a lower one has no effect."},
+     "Number of shards for the tasks, each with its own log and leader. Use "
+     "the same number on all managers. Raising it takes effect when the "
+     "managers restart; lowering it has no effect."},
     {1, 64}, [](auto& x) -> auto& { return x.cluster.shards; }));
   xs.push_back(duration(
     {"cluster.upgrade_after",
      "How long all managers must run a newer version before the cluster uses "
-     "its new features. Until then, you can go back."},
+     "its new features. Until then, you can downgrade."},
     {0ms, 24h * 3650},
     [](auto& x) -> auto& { return x.cluster.upgrade_after; }));
 }
@@ -346,8 +362,8 @@ void add_worker(std::vector<option>& xs) {
     {1, 4096}, [](auto& x) -> auto& { return x.worker.slots; }));
   xs.push_back(make(
     {"worker.ram",
-     "Memory that tasks can book with --ram. 'auto' is what the machine or its "
-     "control group has, less a tenth, but at most 4 GiB less."},
+     "Memory that tasks can reserve with --ram. 'auto' is the memory of the "
+     "machine or its control group, minus 10% or 4 GiB, whichever is less."},
     "SIZE|auto", "", [](auto& x) -> auto& { return x.worker.ram_bytes; },
     [](std::string_view x) -> result<std::optional<uint64_t>> {
       if (x == "auto")
@@ -361,9 +377,9 @@ void add_worker(std::vector<option>& xs) {
       return x ? show_size(*x) : "auto";
     }));
   xs.push_back(make(
-    {"worker.gpus",
-     "GPUs that tasks can book with --gpus: their indexes or UUIDs, separated "
-     "by commas, or 'auto' for all. Other tasks then see none."},
+    {"worker.gpus", "GPUs that tasks can reserve with --gpus: their indexes or "
+                    "UUIDs, separated by commas, or 'auto' for all. Tasks "
+                    "without --gpus then see no GPUs."},
     "LIST|auto|none", "", [](auto& x) -> auto& { return x.worker.gpus; },
     parse_devices, show_devices));
   xs.push_back(make(
@@ -373,46 +389,51 @@ void add_worker(std::vector<option>& xs) {
     show_labels));
   xs.push_back(duration(
     {"worker.idle_exit",
-     "The node stops after this long without tasks, services, or outputs that "
-     "only it has. 0s means never."},
+     "The node stops after it has been idle for this long: no tasks, no "
+     "services, and no outputs that exist only on this node. 0s means never."},
     {0s, 24h * 365}, [](auto& x) -> auto& { return x.worker.idle_exit; }));
   xs.push_back(duration(
-    {"worker.lifetime", "The node has moved its tasks and stopped by this time "
-                        "after its start. 0s means never."},
+    {"worker.lifetime",
+     "Maximum time that the node runs. It moves its tasks to other nodes early "
+     "enough to stop by then. 0s means no limit."},
     {0s, 24h * 365}, [](auto& x) -> auto& { return x.worker.lifetime; }));
   xs.push_back(duration(
     {"worker.logs_keep",
-     "How long the output of an attempt is kept after its end."},
+     "How long the log output of an attempt is kept after the attempt ends."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.worker.logs_keep; }));
   xs.push_back(size(
-    {"worker.logs_max", "Maximum size of the output of all ended attempts. The "
-                        "oldest is removed first, the latest never."},
+    {"worker.logs_max",
+     "Maximum total size of the log output of all ended attempts. The oldest "
+     "log is removed first; the latest is always kept."},
     {0, TiB}, [](auto& x) -> auto& { return x.worker.logs_max_bytes; }));
   xs.push_back(duration(
     {"worker.folders_keep",
-     "How long the folder of an attempt that did not succeed is kept."},
+     "How long the working folder of an attempt that did not succeed is kept."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.worker.folders_keep; }));
   xs.push_back(size(
     {"worker.folders_max",
-     "Maximum size of these folders and those of successes, except for the "
-     "latest failure and those with outputs that are not stored. 0B keeps only "
-     "those with such outputs."},
+     "Maximum total size of the working folders kept from ended attempts. The "
+     "folder of the latest failure and folders with outputs that were not "
+     "stored do not count. 0B keeps only folders with such outputs."},
     {0, 1024 * TiB},
     [](auto& x) -> auto& { return x.worker.folders_max_bytes; }));
   xs.push_back(duration(
     {"worker.environments_keep",
-     "How long a setup or an image is kept after its last use."},
+     "How long an environment built with --setup, or a container image, is "
+     "kept after its last use."},
     {1s, 24h * 3650},
     [](auto& x) -> auto& { return x.worker.environments_keep; }));
   xs.push_back(size(
     {"worker.environments_max",
-     "Size of all of them above which unused ones are removed."},
+     "Total size of built environments and container images above which unused "
+     "ones are removed."},
     {0, 1024 * TiB},
     [](auto& x) -> auto& { return x.worker.environments_max_bytes; }));
   xs.push_back(size(
-    {"worker.output_max", "How much output is kept of one running attempt or "
-                          "service; beyond that, its beginning and end. 16 MiB "
-                          "if less than storage.reserve is free on the disk."},
+    {"worker.output_max",
+     "Maximum size of the log output kept for one running attempt or service. "
+     "Of a longer log, only the beginning and the end are kept. The limit is "
+     "16 MiB while less than storage.reserve is free on the disk."},
     {MiB, TiB}, [](auto& x) -> auto& { return x.worker.output_max_bytes; }));
   xs.push_back(folder_option(
     {"worker.secrets", "Folder with a file for each secret that tasks and "
@@ -420,19 +441,21 @@ void add_worker(std::vector<option>& xs) {
     [](auto& x) -> auto& { return x.worker.secrets; }));
   xs.push_back(make(
     {"worker.user",
-     "User who runs the commands of tasks and services; the node "
-     "must run as root. By default, that of the node."},
+     "User who runs the commands of tasks and services; the node must run as "
+     "root. By default, the user who runs the node."},
     "NAME", "", [](auto& x) -> auto& { return x.worker.user; }, parse_name,
     [](const std::string& x) { return x; }));
   xs.push_back(yes_or_no(
     {"worker.run_as_owner",
-     "Whether commands run under the Unix account that an admin has set for "
-     "their owner. It needs worker.user, who runs the others."},
+     "Whether each command runs under the Unix account that an admin has set "
+     "for its owner. Requires worker.user, which is used for owners without an "
+     "account."},
     [](auto& x) -> auto& { return x.worker.run_as_owner; }));
   xs.push_back(make(
     {"worker.member_uids",
-     "Uids for the commands of members who run under no account, one for each "
-     "member. No account of the machine may have one of them."},
+     "Range of uids for the commands of members who do not run under a Unix "
+     "account; each member gets one uid. No account on the machine may use a "
+     "uid in this range."},
     "FIRST-LAST", "", [](auto& x) -> auto& { return x.worker.member_uids; },
     parse_uid_range,
     [](const uid_range& x) {
@@ -455,30 +478,33 @@ void add_net(std::vector<option>& xs) {
                       "connection. At most half of net.timeout."},
     {50ms, 1min}, [](auto& x) -> auto& { return x.net.heartbeat; }));
   xs.push_back(duration(
-    {"net.timeout", "Silence after which a connection is closed."},
+    {"net.timeout",
+     "How long a connection may receive nothing before it is closed."},
     {100ms, 10min}, [](auto& x) -> auto& { return x.net.timeout; }));
 }
 
 void add_keeper(std::vector<option>& xs) {
   xs.push_back(duration(
     {"keeper.min_uptime",
-     "Uptime after which a start counts as successful: pauses between restarts "
-     "begin at keeper.backoff_min again. Planned restarts are at least this "
-     "far apart, or keeper.backoff_max if that is less."},
+     "Uptime after which a start of the node counts as successful, which "
+     "resets the restart delay to keeper.backoff_min. Planned restarts are at "
+     "least this far apart, or keeper.backoff_max if that is less."},
     {0ms, 1h}, [](auto& x) -> auto& { return x.keeper.min_uptime; }));
   xs.push_back(duration(
-    {"keeper.backoff_min", "Pause before the restart after a first crash. Each "
-                           "further crash doubles it."},
+    {"keeper.backoff_min", "Delay before the node is restarted after its first "
+                           "crash. Each further crash doubles the delay."},
     {1ms, 1h}, [](auto& x) -> auto& { return x.keeper.backoff_min; }));
   xs.push_back(duration(
-    {"keeper.backoff_max", "Maximum pause before a restart."}, {1ms, 1h},
-    [](auto& x) -> auto& { return x.keeper.backoff_max; }));
+    {"keeper.backoff_max", "Maximum delay before a crashed node is restarted."},
+    {1ms, 1h}, [](auto& x) -> auto& { return x.keeper.backoff_max; }));
   xs.push_back(count(
-    {"keeper.max_restarts",
-     "The keeper gives up after more crashes than this within keeper.period."},
+    {"keeper.max_restarts", "The keeper, which is the process that supervises "
+                            "the node, stops restarting the node after more "
+                            "than this many crashes within keeper.period."},
     {0, 100'000}, [](auto& x) -> auto& { return x.keeper.max_restarts; }));
   xs.push_back(duration(
-    {"keeper.period", "How long a crash counts for keeper.max_restarts."},
+    {"keeper.period",
+     "Time window in which crashes count towards keeper.max_restarts."},
     {100ms, 168h}, [](auto& x) -> auto& { return x.keeper.period; }));
   xs.push_back(duration(
     {"keeper.stop_timeout",

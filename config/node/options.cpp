@@ -50,8 +50,9 @@ po::options_description describe_general() {
   result.add_options()("join", po::value<std::string>()->value_name("FILE"),
                        "Short for --node.join.");
   result.add_options()("check", "Checks the configuration, and exits.");
-  result.add_options()("reload",
-                       "Checks it, and regenerates the running node.");
+  result.add_options()(
+    "reload",
+    "Checks the configuration, and regenerates the running node to apply it.");
   result.add_options()("help", "Shows this help.");
   return result;
 }
@@ -301,10 +302,10 @@ result<> check_managers(const node_config& x) {
 result<> validate(const node_config& x) {
   if (x.node.id.empty())
     return refuse_at(x.where("node.id"),
-                     "is missing; every node needs its own");
+                     "is missing; every node needs its own name");
   if (x.data.dir.empty())
     return refuse_at(x.where("data.dir"),
-                     "is missing; every node needs its own");
+                     "is missing; every node needs its own data folder");
   auto may_be_reached
     = x.node.insecure || has_credential(x) || !x.fleet().empty();
   if (!may_be_reached && !is_loopback(x.node.listen))
@@ -340,8 +341,8 @@ result<> validate(const node_config& x) {
       }))
     return refuse_at(
       x.where("service"),
-      "a service with input or setup needs a file of its own, and "
-      "'coppice service apply'");
+      "a service with input or setup cannot be defined here; put it in a "
+      "separate file, and use 'coppice service apply'");
   if (!x.http.webroot.empty() && !x.http.redirect)
     return refuse_at(x.where("http.webroot"), "needs http.redirect");
   // With a webroot, certbot can get the first certificate.

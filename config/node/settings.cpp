@@ -20,7 +20,7 @@ std::string doubt_of(std::string_view comment) {
       || blank_at_front(comment.substr(1)))
     return {};
   return in_quotes(comment)
-         + " is a comment; if it belongs to the value, put that in quotes";
+         + " is a comment; if it belongs to the value, put the value in quotes";
 }
 
 /// Reads lines one by one and remembers what later ones depend on.

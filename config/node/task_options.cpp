@@ -85,7 +85,7 @@ result<> add_final_errors(spec& to, option_value text) {
   for (std::string part; std::getline(in, part, ',');) {
     std::string code{trim(part)};
     if (code.empty())
-      return refuse_value(text, "lacks an error code, such as exit_2");
+      return refuse_value(text, "is missing an error code, such as exit_2");
     to.mutable_retry()->add_final_errors(
       parse_count(code, {1, 255}) ? "exit_" + code : code);
   }
@@ -153,13 +153,15 @@ std::vector<task_option> placement_options() {
      [](spec& to, option_value x) { return set_text(to.add_labels(), x); },
      list},
     {"node", "NAME",
-     "run only on the node of this name, and wait while it is away",
+     "run only on this node; the task waits while the node is unavailable",
      [](spec& to, option_value x) {
        return set_parsed(parse_name(x), [&](auto& name) { to.set_node(name); });
      }},
-    {"exclude_node", "NAME", "do not run on the node of this name",
-     add_excluded_nodes, list},
-    {"weight", "N", "slots that it takes on its node, 1 to 1000 (default 1)",
+    {"exclude_node", "NAME", "do not run on this node", add_excluded_nodes,
+     list},
+    {"weight", "N",
+     "number of slots that the task occupies on its node, 1 to 1000 (default "
+     "1)",
      [](spec& to, option_value x) {
        return set_parsed(parse_up_to_1000(x),
                          [&](auto n) { to.set_weight(n); });
@@ -181,45 +183,45 @@ std::vector<task_option> retry_options() {
                          [&](auto n) { to.mutable_retry()->set_attempts(n); });
      }},
     {"backoff", "TIME",
-     "pause before the second attempt (default 1s); doubles for each further "
-     "one, with jitter",
+     "delay before the second attempt (default 1s); doubles for each further "
+     "attempt, with jitter",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_retry()->mutable_backoff(), x);
      }},
     {"max_backoff", "TIME",
-     "longest pause between attempts (default 1m, or the backoff if that is "
+     "maximum delay between attempts (default 1m, or the backoff if that is "
      "longer)",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_retry()->mutable_max_backoff(), x);
      }},
     {"final_errors", "CODE",
-     "error after which no attempt follows, e.g. exit_2, signal_9 or stalled; "
-     "2 means exit_2",
+     "do not retry after this error, e.g. exit_2, signal_9 or stalled; 2 means "
+     "exit_2",
      add_final_errors, list},
     {"retry_on", "WHEN",
-     "failure (default); loss: retry only if its node is lost; never: do not "
-     "start twice, even after a drain",
+     "when to retry: failure (default): after any failure; loss: only if the "
+     "node is lost; never: do not start twice, even after a drain",
      set_retry_on},
     {"timeout", "TIME",
-     "time limit from the first start to the end, over all attempts; 0s is "
-     "none",
+     "total time limit for all attempts, counted from the first start; 0s "
+     "means no limit",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_timeouts()->mutable_total(), x);
      }},
     {"stall_timeout", "TIME",
-     "stop an attempt after this long without progress; 0s is none",
+     "stop an attempt after this long without progress; 0s means no limit",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_timeouts()->mutable_stall(), x);
      }},
     {"keep", "TIME",
-     "keep the task and its outputs this long after its end, if that is longer "
-     "than history.keep, e.g. 90d",
+     "keep the task and its outputs this long after the task ends, if that is "
+     "longer than history.keep, e.g. 90d",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_keep(), x);
      }},
     {"no_answer", "TIME",
-     "give an attempt up when its node is silent this long, or for "
-     "lease.duration if that is longer, whatever work is at stake",
+     "count an attempt as lost once its node has been unreachable this long "
+     "(at least lease.duration), however much work that loses",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_timeouts()->mutable_no_answer(), x);
      }},
@@ -232,24 +234,25 @@ std::vector<task_option> environment_options() {
     = [](spec& x) { return x.mutable_exec()->mutable_runs_in(); };
   return {
     {"setup", "FILE",
-     "run it in what each worker builds once from this conda environment, "
-     "requirements file, uv.lock or script",
+     "run the command in an environment that each worker builds once from this "
+     "conda environment file, requirements file, uv.lock or script",
      [](spec& to, option_value x) {
        return set_text(in(to)->mutable_setup()->mutable_path(), x);
      },
      single, true},
     {"setup_input", "PATH",
-     "file or folder that this build needs, such as one with wheels",
+     "file or folder that the --setup build needs, such as a folder of wheels",
      [](spec& to, option_value x) {
        return set_text(in(to)->add_inputs()->mutable_path(), x);
      },
      list, true},
     {"image", "NAME",
-     "run it in this container image: a name in a registry, such as "
+     "run the command in this container image: a name in a registry, such as "
      "python:3.12, or a .sif or .tar file",
      [](spec& to, option_value x) { return set_image(*in(to), x); }, single,
      true},
-    {"image_login", "SECRET", "secret that has USER:PASSWORD for that registry",
+    {"image_login", "SECRET",
+     "secret that contains USER:PASSWORD for the registry of --image",
      [](spec& to, option_value x) {
        return set_text(in(to)->mutable_login(), x);
      },
@@ -260,111 +263,122 @@ std::vector<task_option> environment_options() {
 std::vector<task_option> command_options() {
   std::vector<task_option> out{
     {"cpus", "N",
-     "processors that it uses: it takes N slots, and gets OMP_NUM_THREADS=N",
+     "number of processors for the command; the task occupies N slots, and "
+     "gets OMP_NUM_THREADS=N",
      [](spec& to, option_value x) {
        return set_parsed(parse_up_to_1000(x),
                          [&](auto n) { resources_in(to).set_cpus(n); });
      }},
     {"ram", "SIZE",
-     "memory for all its processes together, e.g. 512M or 8G; it waits for "
-     "that much, and fails if it uses more",
+     "memory for all processes of the command, e.g. 512M or 8G; the task waits "
+     "until that much is free, and fails if it uses more",
      [](spec& to, option_value x) {
        return set_parsed(parse_ram(x),
                          [&](auto n) { resources_in(to).set_ram_bytes(n); });
      }},
     {"ram_max", "SIZE",
-     "after an attempt that used more, give the next one twice as much, up to "
-     "this",
+     "if an attempt exceeds --ram, give the next attempt twice as much memory, "
+     "up to this size",
      [](spec& to, option_value x) {
        return set_parsed(
          parse_ram(x), [&](auto n) { resources_in(to).set_ram_max_bytes(n); });
      }},
-    {"gpus", "N", "GPUs that it has to itself, named in CUDA_VISIBLE_DEVICES",
+    {"gpus", "N",
+     "number of GPUs reserved for the task; they are listed in "
+     "CUDA_VISIBLE_DEVICES",
      [](spec& to, option_value x) {
        return set_parsed(parse_count(x, {0, 1'000}), [&](auto n) {
          resources_in(to).set_gpus(static_cast<uint32_t>(n));
        });
      }},
     {"input", "PATH",
-     "send this file or folder, which the command finds in its own folder",
+     "copy this file or folder into the command's working folder",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_inputs()->mutable_path(), x);
      },
      task_option::shape::list},
     {"readonly_input", "PATH",
-     "the same for a large data set: all tasks on a worker share one copy",
+     "like --input, but read-only, for a large data set: all tasks on a worker "
+     "share one copy",
      [](spec& to, option_value x) {
        auto& input = *files_in(to).add_inputs();
        input.set_is_readonly(true);
        return set_text(input.mutable_path(), x);
      },
      task_option::shape::list},
-    {"output", "PATH", "keep this file or folder, which the command must write",
+    {"output", "PATH",
+     "store this file or folder as an output; the command must write it",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_outputs(), x);
      },
      task_option::shape::list},
-    {"exclude", "PATTERN", "leave this out of inputs and outputs, e.g. '*.log'",
+    {"exclude", "PATTERN",
+     "exclude matching files from inputs and outputs, e.g. '*.log'",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_excludes(), x);
      },
      task_option::shape::list},
     {"exclude_from", "FILE",
-     "leave out of inputs what this file names, by the rules of .gitignore",
+     "exclude from inputs the patterns listed in this file, in .gitignore "
+     "syntax",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_exclude_from(), x);
      },
      task_option::shape::list},
     {"gitignore", "",
-     "leave out of inputs what their .gitignore files name, in subfolders too",
+     "exclude from inputs whatever their .gitignore files list, including "
+     "those in subfolders",
      [](spec& to, option_value x) {
        return set_parsed(parse_bool(x),
                          [&](auto y) { files_in(to).set_gitignore(y); });
      },
      task_option::shape::flag},
     {"resume", "PATH",
-     "save this file or folder, which the next attempt finds in place",
+     "save this file or folder as a checkpoint, and restore it for the next "
+     "attempt",
      [](spec& to, option_value x) {
        return set_text(files_in(to).add_resume(), x);
      },
      task_option::shape::list},
     {"resume_every", "TIME",
-     "time between copies of those (default 10m, or more for large files); "
-     "0s: only when it is stopped",
+     "time between saves of the --resume files (default 10m, or more for large "
+     "files); 0s: save only when the command is stopped",
      [](spec& to, option_value x) {
        return set_duration_value(files_in(to).mutable_resume_every(), x);
      }},
     {"continue_on", "CODE",
-     "exit code that means: I have saved, start me again; it uses up no "
-     "attempt if the command saved something new",
+     "exit code with which the command asks to be restarted; the restart does "
+     "not count against --attempts if the command saved a new checkpoint",
      add_continue_codes, task_option::shape::list},
     {"attempt_timeout", "TIME",
-     "time limit for the running time of one attempt; an attempt that saved "
-     "something new is continued",
+     "time limit for one attempt; if the attempt saved a new checkpoint, the "
+     "next attempt resumes from it",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_timeouts()->mutable_attempt(), x);
      }},
     {"warn_signal", "NAME",
-     "signal that its first process gets before that limit, e.g. USR1",
+     "signal sent to the command's main process before --attempt-timeout "
+     "expires, e.g. USR1",
      [](spec& to, option_value x) {
        return set_parsed(parse_signal(x), [&](int) {
          to.mutable_timeouts()->set_warn_signal(x);
        });
      }},
-    {"warn_before", "TIME", "time from that signal to the limit (default 1m)",
+    {"warn_before", "TIME",
+     "how long before the time limit --warn-signal is sent (default 1m)",
      [](spec& to, option_value x) {
        return set_duration_value(to.mutable_timeouts()->mutable_warn_before(),
                                  x);
      }},
     {"stop_signal", "NAME",
-     "signal that tells it to stop, e.g. INT or USR1 (default TERM)",
+     "signal sent to stop the command, e.g. INT or USR1 (default TERM)",
      [](spec& to, option_value x) {
        return set_parsed(parse_stop_signal(x), [&](auto& name) {
          to.mutable_exec()->set_stop_signal(name);
        });
      }},
     {"stop_timeout", "TIME",
-     "time from that signal to SIGKILL (default: task.term_grace)",
+     "time between the stop signal and SIGKILL (default: task.term_grace)",
      [](spec& to, option_value x) {
        using namespace std::chrono_literals;
        return set_parsed(parse_duration(x, {1ms, 24h}), [&](auto span) {
@@ -372,8 +386,8 @@ std::vector<task_option> command_options() {
        });
      }},
     {"preemptible", "",
-     "let it move aside for a product below its share, or for a higher "
-     "priority",
+     "allow the task to be stopped and requeued for a task with a higher "
+     "priority, or for a product below its fair share",
      [](spec& to, option_value x) {
        return set_parsed(
          parse_bool(x), [&](auto y) { to.mutable_exec()->set_preemptible(y); });
@@ -382,8 +396,8 @@ std::vector<task_option> command_options() {
     {"env", "KEY=VALUE", "set an environment variable", add_variable,
      task_option::shape::table},
     {"secret", "NAME",
-     "set the variable NAME to the file of that name in the node's folder "
-     "worker.secrets",
+     "set the environment variable NAME to the contents of the file NAME in "
+     "the node's worker.secrets folder",
      [](spec& to, option_value x) {
        return set_text(to.mutable_exec()->add_secrets(), x);
      },
@@ -394,8 +408,8 @@ std::vector<task_option> command_options() {
        return set_text(to.mutable_exec()->mutable_folder(), x);
      }},
     {"stdin", "FILE",
-     "standard input: the name of a file on the command line (- is your own), "
-     "the text itself in a definition",
+     "standard input of the command: on the command line, a file name (- is "
+     "your own standard input); in a definition file, the text itself",
      [](spec& to, option_value x) {
        return set_text(to.mutable_exec()->mutable_stdin(), x);
      }},
@@ -407,14 +421,15 @@ std::vector<task_option> command_options() {
                          [&](auto n) { limits_in(to).set_memory_bytes(n); });
      }},
     {"memory_growth", "X",
-     "after an attempt that ran out of memory, give the next one X times as "
-     "much",
+     "if an attempt runs out of memory, multiply --memory by X for the next "
+     "attempt",
      [](spec& to, option_value x) {
        return set_parsed(parse_growth_factor(x),
                          [&](auto n) { limits_in(to).set_memory_growth(n); });
      }},
     {"memory_max", "SIZE",
-     "limit for that growth; alone, it implies a growth of 2",
+     "upper limit for --memory-growth; without that option, --memory doubles "
+     "each time",
      [](spec& to, option_value x) {
        return set_parsed(parse_size(x, {1, max_task_ram_bytes}), [&](auto n) {
          limits_in(to).set_memory_max_bytes(n);

@@ -20,12 +20,12 @@ result<system_user> load_user(const node_config& x) {
     return refuse("only a node that runs as root can run commands as another "
                   "user; with the package, run 'systemctl daemon-reload'");
   if (user.value().ids.uid() == 0)
-    return refuse("that user is root, from whom nothing can be kept; leave the "
-                  "option out");
+    return refuse("that user is root, so commands could not be kept out of the "
+                  "node's data; choose another user, or leave the option out");
   for (auto& dir : {x.data.dir, x.tls_folder(), x.worker.secrets})
     if (!dir.empty() && can_enter(user.value(), dir))
       return refuse(x.worker.user + " can enter " + dir.string()
-                    + "; give it to root, with the mode 700");
+                    + "; make root its owner, and set its mode to 700");
   auto around = x.work_folder().parent_path();
   if (std::error_code ignored; std::filesystem::exists(around, ignored)
                                && !can_enter(user.value(), around))
@@ -56,8 +56,9 @@ result<command_rights> load_rights(const node_config& x) {
                                      "people who have no account"});
   auto [first, last] = out.member_uids = x.worker.member_uids;
   if (out.user && out.user->ids.uid() >= first && out.user->ids.uid() <= last)
-    return at("worker.member_uids",
-              {ec::invalid_argument, "has the uid of worker.user"});
+    return at(
+      "worker.member_uids",
+      {ec::invalid_argument, "must not include the uid of worker.user"});
   out.uses_accounts = x.worker.run_as_owner;
   out.closed_folders = {x.data.dir, x.tls_folder(), x.worker.secrets};
   auto secrets = secret_store::open(x.worker.secrets, x.data.dir / "masked");

@@ -84,7 +84,7 @@ CAF_TEST(a newer format is refused and not touched) {
   write("VERSION", "3\n");
   CAF_CHECK_EQUAL(error_of(create_data_folder(dir)),
                   "'D' was written by a newer version of Coppice: its format is"
-                  " 3, this version knows 2");
+                  " 3, this version supports 2");
   write("VERSION", "1\n");
   CAF_CHECK_EQUAL(error_of(create_data_folder(dir)),
                   "'D' was written by a trial version of Coppice, format 1, "

@@ -144,10 +144,12 @@ CAF_TEST(config file and help are options of the command line only) {
 }
 
 CAF_TEST(what every node needs is missed with the name of the file) {
-  CAF_CHECK_EQUAL(error_of("data.dir = d"),
-                  "test.conf: node.id: is missing; every node needs its own");
-  CAF_CHECK_EQUAL(error_of("node.id = n1"),
-                  "test.conf: data.dir: is missing; every node needs its own");
+  CAF_CHECK_EQUAL(
+    error_of("data.dir = d"),
+    "test.conf: node.id: is missing; every node needs its own name");
+  CAF_CHECK_EQUAL(
+    error_of("node.id = n1"),
+    "test.conf: data.dir: is missing; every node needs its own data folder");
   CAF_CHECK_EQUAL(error_of_line("node.roles = worker"),
                   "test.conf: worker.managers: is missing; a node without the"
                   " role manager needs the address of a manager");
