@@ -48,7 +48,8 @@ result<manifest> merge_inputs(const file_access& how,
                            : find_entry(*all.value(), item->second))
       out.push_back(*own);
     else
-      return error{ec::invalid_argument, "no input is the item of this piece"};
+      return error{ec::invalid_argument,
+                   "the item of this piece is not among the task's inputs"};
   }
   sort_manifest(out);
   return out;
@@ -140,7 +141,8 @@ result<> attach_tree(const file_access& how, const attempt_context& at,
 std::string describe_excluded(std::vector<std::string> paths) {
   constexpr size_t max_names_listed = 5;
   std::ranges::sort(paths);
-  std::string text = "warning: --exclude leaves out of its outputs: ";
+  std::string text
+    = "warning: --exclude leaves these files out of the task's outputs: ";
   for (size_t i = 0; i < std::min(paths.size(), max_names_listed); ++i)
     text += (i > 0 ? ", " : "") + in_quotes(paths[i]);
   if (paths.size() > max_names_listed)

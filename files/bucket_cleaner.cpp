@@ -106,8 +106,8 @@ result<> check_no_other_cluster(const file_access& how,
       + '/';
   return error{ec::conflict,
                "another cluster uses " + store + s3::folder_of(bucket)
-                 + ", so nothing is deleted there; if it is gone for good, "
-                   "remove its mark "
+                 + ", so nothing is deleted there; if that cluster no longer "
+                   "exists, remove its marker file "
                  + store + key_of_mark(bucket, found.value().foreign.back())};
 }
 

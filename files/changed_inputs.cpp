@@ -128,11 +128,12 @@ result<> check_new_inputs(const file_access& how, proto::CheckpointHead x,
   if (auto read = read_updated_checkpoint(how, x, change.after, updated); !read)
     return read.error();
   if (is_of_older_worker && !updated.empty())
-    return error{ec::conflict,
-                 "an older version has saved its checkpoint, so "
-                   + format_path_list(updated)
-                   + " cannot be replaced in it; to drop the checkpoint, use "
-                     "'coppice retry --fresh'"};
+    return error{
+      ec ::conflict,
+      "the task's checkpoint was saved by an older version of Coppice, so "
+        + format_path_list(updated)
+        + " cannot be replaced in it; to drop the checkpoint, use "
+          "'coppice retry --fresh'"};
   return ok();
 }
 

@@ -100,7 +100,8 @@ public:
       return error{ec::invalid_argument,
                    in_quotes(clash->from.string()) + " and "
                      + in_quotes(std::next(clash)->from.string())
-                     + " would have the same name; name a folder above them"};
+                     + " would have the same name; use a folder that contains "
+                       "both instead"};
     auto are_twins = [&](auto& x, auto& y) { return path(x) == path(y); };
     auto& all = out_.files;
     all.erase(std::unique(all.begin(), all.end(), are_twins), all.end());
@@ -144,8 +145,8 @@ private:
           && !is_directory(x.from, ignored))
         out_.warnings.push_back(
           in_quotes(x.name)
-          + " is excluded although it is no folder; a slash at the end counts "
-            "only in .coppiceignore");
+          + " is excluded although it is not a folder; a trailing slash limits "
+            "a pattern to folders only in .coppiceignore");
       return ok();
     }
     struct stat info {};

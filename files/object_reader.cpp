@@ -28,7 +28,7 @@ constexpr size_t max_tree_pages = 4'096;
 constexpr size_t max_relayed_calls = 64;
 
 error unexpected_store_reply() {
-  return {ec::protocol_violation, "the store of files sent something else"};
+  return {ec::protocol_violation, "the file store sent an unexpected reply"};
 }
 
 /// Returns whether the sender of *asked* reads *x* from its bucket.

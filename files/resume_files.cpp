@@ -230,7 +230,9 @@ resume_files::copy_snapshot(const command_freezer& hold, capture_rules rules) {
   hold(true);
   if (auto after = scan(rules.adds_outputs);
       !after || stamps_of(after.value()) != before)
-    return error{ec::conflict, "its files change even while it is paused"};
+    return error{
+      ec::conflict,
+      "the task's files keep changing even while its command is paused"};
   captured_ = std::move(before);
   return out;
 }

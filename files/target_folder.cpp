@@ -77,8 +77,9 @@ error target_folder::cannot_write(std::string_view path) const {
                   || code == ENAMETOOLONG;
   return {is_final ? ec::invalid_argument : ec::storage_failure,
           "cannot write " + printable((path_ / path).string()) + ": "
-            + (is_in_the_way ? "a link or a file is in the place of that folder"
-                             : std::strerror(code))};
+            + (is_in_the_way
+                 ? "a link or a file exists where a folder is needed"
+                 : std::strerror(code))};
 }
 
 } // namespace coppice

@@ -92,7 +92,7 @@ private:
   result<entry_place> locate_entry(const proto::FileEntry& x) {
     if (!is_inner_path(x.path()))
       return error{ec::corrupt_store,
-                   in_quotes(x.path()) + " is no valid path"};
+                   in_quotes(x.path()) + " is not a valid path"};
     auto name = x.path().rfind('/') + 1;
     auto dir
       = to_.enter(std::string_view{x.path()}.substr(0, name ? name - 1 : 0));

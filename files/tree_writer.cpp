@@ -241,7 +241,7 @@ result<stored_files> store_files(const file_access& how,
       !okay) {
     if (okay.error().code == ec::storage_failure)
       okay.error().message
-        += " (these files have " + render_bytes(out.tree.bytes()) + ')';
+        += " (the files total " + render_bytes(out.tree.bytes()) + ')';
     return okay.error();
   }
   auto id = put_tree(to.value(), encode_tree(entries));

@@ -55,8 +55,8 @@ result<> chunk_folder::check_free_disk_space(uint64_t bytes) const {
     return ok();
   return error{ec::storage_failure,
                "the disk of '" + dir_.parent_path().string()
-                 + "' has no room for files above storage.reserve; free some "
-                   "space"};
+                 + "' has no space for more files without going below "
+                   "storage.reserve; free some space"};
 }
 
 result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
@@ -81,7 +81,7 @@ result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
       return data.error();
     if (!is_whole(chunk, data.value()))
       return error{ec::not_found,
-                   "parts of a chunk were lost or damaged on their way"};
+                   "parts of a chunk were lost or damaged in transit"};
     if (!is_chunk_file(chunk))
       set_sums(chunk, data.value());
     if (auto done = publish(draft, chunk); !done)

@@ -68,8 +68,9 @@ bool chunk_keeper::run_round(const file_access& how, time_point now) {
 
 std::string chunk_keeper::trouble() const {
   if (missing_bytes_ > 0)
-    return "it lacks " + render_bytes(missing_bytes_) + " of the stored files, "
-           + (obstacle_.empty() ? "and copies them from the other managers"
+    return "it is missing " + render_bytes(missing_bytes_)
+           + " of the stored files, "
+           + (obstacle_.empty() ? "and is copying them from the other managers"
                                 : "and cannot copy them: " + obstacle_);
   if (lost_.empty())
     return {};

@@ -31,7 +31,7 @@ result<std::string> fetch_from_peer(const file_access& how, uint64_t member,
     out += reply.chunks().data();
   // For a partial range, the reader verifies the assembled chunk.
   if (out.size() != size || (size == x.size() && !is_whole(x, out)))
-    return error{ec::unreachable, "a chunk was damaged on its way"};
+    return error{ec::unreachable, "a chunk was damaged in transit"};
   return out;
 }
 
@@ -63,7 +63,7 @@ fetch_from_peers(const file_access& how, const chunk_cluster& cluster,
   });
   std::vector lacking{cluster.self};
   error why{ec::unreachable,
-            "the managers that have a chunk are not connected"};
+            "no manager that stores this chunk of a file is connected"};
   for (auto member : peers) {
     auto data = fetch_from_peer(how, member, x, offset, size);
     if (data)

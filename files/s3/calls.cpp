@@ -145,12 +145,13 @@ public:
     if (call_.is_missing || (code == CURLE_OK && is_success(status)))
       return true;
     if (!why.may_pass || ++tries_ == max_call_tries)
-      return error{ec::unreachable,
-                   "S3 at " + url_of(call_.bucket) + ": " + why.text
-                     + (uses_former_address_
-                          ? "; that is a former address, and the present one "
-                            "lacks the object, so copy the bucket there"
-                          : "")};
+      return error{
+        ec ::unreachable,
+        "S3 at " + url_of(call_.bucket) + ": " + why.text
+          + (uses_former_address_
+               ? "; that is the bucket's former address, and the object is "
+                 "missing at the current address, so copy the bucket there"
+               : "")};
     auto pause = first_call_backoff * (1 << (tries_ - 1));
     due_ = call_clock::now() + pause * (50 + std::random_device{}() % 51) / 100;
     return false;
@@ -326,7 +327,8 @@ result<key_page> list_keys(const proto::Bucket& bucket,
   auto okay = run_calls(list, keys_file, is_cancelled);
   auto page = okay ? parse_key_page(list[0].answer) : okay.error();
   if (page && !token.empty() && page.value().next == token)
-    return error{ec::unreachable, "S3 sends the same page of a list again"};
+    return error{ec::unreachable,
+                 "S3 returned the same page of a listing twice"};
   return page;
 }
 

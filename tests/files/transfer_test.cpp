@@ -235,7 +235,7 @@ CAF_TEST(the store takes nothing that is incomplete or not what its id says) {
   auto to = unwrap(object_writer::open(how));
   auto forged = make_object(object_kind::chunk, "a");
   forged.set_data("b");
-  CAF_CHECK(has_substring(error_text(to.put({forged})), "damaged on its way"));
+  CAF_CHECK(has_substring(error_text(to.put({forged})), "damaged in transit"));
   auto x = entry("a");
   x.add_chunks(forged.id());
   CAF_CHECK(
@@ -255,9 +255,9 @@ CAF_TEST(nothing is written outside the folder) {
        texts{"../outside/x", outside / "x", "a/../../outside/x", ".", "a//b"})
     CAF_CHECK(has_substring(place({entry(path)}), "has the invalid entry"));
   CAF_CHECK(has_substring(place({entry("a", outside), entry("a/x")}),
-                          "a link or a file is in"));
+                          "a link or a file exists"));
   CAF_MESSAGE("nor through links that were there");
-  CAF_CHECK(has_substring(place({entry("a/x")}), "a link or a file is in"));
+  CAF_CHECK(has_substring(place({entry("a/x")}), "a link or a file exists"));
   fs::create_symlink(outside / "file", out / "soft");
   fs::create_hard_link(outside / "file", out / "hard");
   CAF_CHECK_EQUAL(place({entry("hard"), entry("soft")}), "it worked");

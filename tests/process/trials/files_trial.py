@@ -161,7 +161,7 @@ def check_local_edit(trial):
         "run", "--follow", "--input=job/code", "--exclude=*.pt", "--output=job/*", "--", "sh", "-c",
         "cd job; cp -p code was; printf own >code; touch -r was code; >a.pt; mkfifo pipe; ln -s no link")
     assert printed.returncode == 0 and (trial.home / "job/code").read_text() == "own", printed
-    for text in "out of its outputs: 'job/a.pt'", "'job/pipe' is left out", "'job/link' is left out":
+    for text in "out of the task's outputs: 'job/a.pt'", "'job/pipe' is left out", "'job/link' is left out":
         assert text in printed.stdout + printed.stderr, printed
 
 
