@@ -68,7 +68,7 @@ public:
     auto own_machine_only = config.serves_own_machine_only();
     if (own_machine_only)
       log::warn("{}: services of node {} can only be reached from its own "
-                "machine; set an address that the other machines reach",
+                "machine; set an address that the other machines can reach",
                 config.where("worker.service_listen"), config.node.id);
     caf::anon_send(here.service_host,
                    listener_address{{announced_host(config, where), where.port},

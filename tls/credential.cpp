@@ -62,7 +62,7 @@ result<credential> parse_credential(std::string_view text) {
   if (secrets.empty())
     return refuse("has no private key");
   if (found.size() != 2 && found.size() != 4)
-    return refuse("lacks a certificate");
+    return refuse("is missing a certificate");
   secrets.resize(2);
   found.resize(4);
   credential x{secrets[0], found[0], found[1], found[2], found[3], secrets[1]};
@@ -74,7 +74,7 @@ result<credential> parse_credential(std::string_view text) {
     return refuse("has keys and certificates that do not belong together");
   if (kind == proto::Identity::MANAGER
       && !is_same_key(x.issuer_secret, key_of(x.issuer)))
-    return refuse("lacks the key of the CA, which a manager needs");
+    return refuse("is missing the key of the CA, which a manager needs");
   return x;
 }
 

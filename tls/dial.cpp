@@ -49,14 +49,14 @@ result<> check_issuer(const session& x, const proto::Invitation& invitation) {
   if (shown.size() != 2 || pin_of(shown[1]) != invitation.authority()
       || !is_signed_by(shown[0], shown[1]))
     return error{ec::protocol_violation,
-                 "the invitation is of another cluster, or of a CA that was "
-                 "replaced"};
+                 "the invitation is for another cluster, or was issued by a CA "
+                 "that has been replaced"};
   auto holder = holder_of(shown[0].get());
   if (holder.kind() != proto::Identity::MANAGER
       || (holder.name() != invitation.issuer()
           && invitation.holder().kind() != proto::Identity::FLEET))
     return error{ec::protocol_violation,
-                 "that is " + describe(holder) + "; only manager "
+                 "the other end is " + describe(holder) + "; only manager "
                    + invitation.issuer() + " accepts this invitation"};
   return check_dates(shown[0].get(), wall_clock_ms());
 }

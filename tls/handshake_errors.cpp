@@ -28,10 +28,11 @@ error explain_certificate(int reason, X509* x) {
     case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
     case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
     case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-      return refuse("the credentials of the two ends are of different "
-                    "clusters, or one is of a CA that was replaced");
+      return refuse(
+        "the credentials of the two ends belong to different clusters, or one "
+        "was issued by a CA that has been replaced");
     case X509_V_ERR_INVALID_PURPOSE:
-      return refuse("the other end serves with the credential of "
+      return refuse("the other end presented the credential of "
                     + describe(holder_of(x)) + ", which is not a node");
     default:
       break;
@@ -51,17 +52,17 @@ error explain_failure(unsigned long code) {
     case SSL_R_WRONG_VERSION_NUMBER:
     case SSL_R_HTTP_REQUEST:
     case SSL_R_PACKET_LENGTH_TOO_LONG:
-      return {ec::conflict, "the other end speaks no TLS"};
+      return {ec::conflict, "the other end does not use TLS"};
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE:
-      return refuse("by the clock of the other end, the credential here has "
-                    "expired or is not valid yet; here it is "
+      return refuse("according to the other end's clock, the local credential "
+                    "has expired or is not valid yet; the time here is "
                     + format_utc_minute(wall_clock_ms()));
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
       return explain_certificate(X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT, nullptr);
     case SSL_R_SSLV3_ALERT_UNSUPPORTED_CERTIFICATE:
-      return refuse("the other end says that the credential here is not that "
-                    "of a node");
+      return refuse("the other end rejected the local credential, because it "
+                    "is not a node's credential");
     case SSL_R_NO_APPLICATION_PROTOCOL:
     case SSL_R_TLSV1_ALERT_NO_APPLICATION_PROTOCOL:
       return refuse("the other end speaks another protocol; this port is "

@@ -54,7 +54,7 @@ result<proto::Invitation> parse_invitation(std::string_view text) {
       || !x.ParseFromString(bytes) || !check_identity(x.holder())
       || !check_holder_name(x.issuer()))
     return error{ec::invalid_argument,
-                 "the invitation was cut or changed when it was copied"};
+                 "the invitation was truncated or changed when it was copied"};
   return x;
 }
 

@@ -28,7 +28,8 @@ std::optional<std::string> distrust(const keyring::contents& x,
   if (is_revoked(x.trust, peer))
     return revocation_message(peer);
   if (authority + (x.own.former ? 1 : 0) < x.own.generation())
-    return "the connection of " + describe(peer) + " rests on a former CA";
+    return "the connection of " + describe(peer)
+           + " was authenticated by a CA that has been replaced";
   return std::nullopt;
 }
 
@@ -79,7 +80,7 @@ result<> keyring::admit(session& x, std::string_view protocol) {
   };
   admitted link{x.fd(), x.peer().holder(), x.peer_authority()};
   if (link.peer.kind() == proto::Identity::STRANGER)
-    return refuse("no credential was shown");
+    return refuse("no credential was presented");
   if (x.protocol() != protocol)
     return refuse("this port is for another protocol");
   if (is_node(link.peer) == (protocol == client_protocol))
@@ -114,8 +115,9 @@ result<> keyring::reload() {
   auto last = get();
   auto holder = found.value().holder();
   if (describe(holder) != describe(last->own.holder()))
-    return error{ec::conflict, file.string() + " is that of " + describe(holder)
-                                 + "; the node goes on with its last one"};
+    return error{ec::conflict,
+                 file.string() + " is the credential of " + describe(holder)
+                   + "; the node continues with its previous credential"};
   changed_ = changed;
   return use(std::move(found.value()), last->trust);
 }
@@ -142,7 +144,7 @@ result<> keyring::use(credential own, proto::TrustRow trust) {
   contents_ = next;
   for (auto& x : links_)
     if (auto why = distrust(*next, x.peer, x.authority)) {
-      complain("hangs up: " + *why);
+      complain("closed a connection: " + *why);
       ::shutdown(x.fd, SHUT_RDWR);
     }
   return ok();

@@ -134,7 +134,8 @@ void lobby::run() {
         drop_input(x.line.socket.get());
         return true;
       }
-      return now >= x.leaves && !x.refuse("it has not said who it is in time");
+      return now >= x.leaves
+             && !x.refuse("the peer did not identify itself in time");
     });
     for (auto& x : options_.local)
       if ((next++)->revents != 0)
@@ -181,7 +182,7 @@ void lobby::evict_guest_if_full() {
     ++counts[x.address];
   auto oldest = std::ranges::max_element(
     guests_, {}, [&](const guest& x) { return counts[x.address]; });
-  oldest->refuse("too many wait to say who they are");
+  oldest->refuse("too many connections are waiting to authenticate");
   guests_.erase(oldest);
 }
 
@@ -212,7 +213,7 @@ bool lobby::detect_protocol(guest& x) {
   }
   size_t sent = 0;
   x.line.io.write(tls_wanted.data(), tls_wanted.size(), sent);
-  return x.refuse("it speaks no TLS");
+  return x.refuse("the peer does not use TLS");
 }
 
 bool lobby::admit(guest& x) {
@@ -251,7 +252,7 @@ bool lobby::read_join(guest& x) {
   proto::JoinRequest request;
   if (!is_small || !frame
       || !request.ParseFromString(std::string{*frame.value()}))
-    return x.refuse("it has sent garbage instead of an invitation");
+    return x.refuse("the peer sent invalid data instead of an invitation");
   proto::JoinReply reply;
   if (auto granted = options_.on_join(request)) {
     reply.set_grant(std::move(granted.value()));

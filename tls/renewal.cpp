@@ -108,7 +108,7 @@ result<std::string> answer_renewal(const credential& by,
            || (by.former && is_signed_by(last, by.former)))
       || !is_valid_signature(key_of(last), text_to_prove(x), x.proof()))
     return error{ec::invalid_argument,
-                 "the request does not prove a credential of this cluster"};
+                 "the request is not signed with a credential of this cluster"};
   if (auto valid = check_dates(last.get(), when.now); !valid)
     return valid.error();
   auto holder = holder_of(last.get());

@@ -36,8 +36,8 @@ result<trust_change> plan_revocation(const trust_view& view,
       && !leaves_majority(view, name))
     return error{ec::conflict,
                  "without " + name
-                   + " the managers would have no majority; change them first "
-                     "('coppice manager')"};
+                   + " the managers would have no majority; change the set of "
+                     "managers first ('coppice manager')"};
   trust_change out;
   out.command.set_revoke(name);
   auto* row = row_named(view, name);
@@ -50,12 +50,12 @@ result<trust_change> plan_revocation(const trust_view& view,
                   "fleet is revoked";
   else if (!row)
     out.warning = "no credential of that name was used so far; 'coppice tls "
-                  "list' has those that were";
+                  "list' shows the known credentials";
   else if (row->holder().kind() == proto::Identity::MANAGER)
     out.warning
-      = "a manager has the key of the CA, and can make itself another "
-        "credential; if it is in wrong hands, cut it off the network, "
-        "and run 'coppice tls replace'";
+      = "a manager has the key of the CA, and can issue itself another "
+        "credential; if that manager is compromised, disconnect it from the "
+        "network, and run 'coppice tls replace'";
   return out;
 }
 
@@ -78,12 +78,12 @@ result<trust_change> plan_succession(const trust_view& view,
   if (x.has_replace()) {
     if (own.former)
       return refuse("the CA is being replaced already; 'coppice tls finish' "
-                    "ends that");
+                    "completes the replacement");
     next = make_succession(own, view.now);
     if (auto listed = list_credentials(view, {}); !listed.fleets().empty())
       out.warning
-        = "the files of these fleets admit no more workers, so invite them "
-          "again: "
+        = "the invitation files of these fleets no longer admit workers, so "
+          "invite them again: "
           + some_names({listed.fleets().begin(), listed.fleets().end()});
     return out;
   }
@@ -92,8 +92,8 @@ result<trust_change> plan_succession(const trust_view& view,
   auto behind = holders_on_former_ca(view.rows, own.generation(), view.now);
   if (!behind.empty() && !x.force())
     return refuse("not renewed yet: " + some_names(behind)
-                  + "; each does that when it connects, and after --force it "
-                    "needs a new invitation");
+                  + "; each renews its credential when it next connects; with "
+                    "--force, each of them needs a new invitation");
   next.set_certificate(to_pem(own.issuer));
   next.set_is_finished(true);
   return out;

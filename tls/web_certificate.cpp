@@ -55,12 +55,12 @@ std::optional<std::string> web_certificate::trouble(int64_t now) {
   std::lock_guard guard{mutex_};
   reload_if_due();
   if (!outcome_)
-    return "HTTPS goes on with the last certificate: "
+    return "HTTPS continues with the previous certificate: "
            + outcome_.error().message;
   for (auto* x : {&chains_, &keys_})
     if (!x->problem().empty())
-      return "HTTPS goes on with the last certificate of a site, if it had "
-             "one: "
+      return "HTTPS continues with the previous certificate of the affected "
+             "site, if it had one: "
              + x->problem();
   if (!is_whole_)
     return files_.chain.string() + " has a damaged certificate";
@@ -130,7 +130,8 @@ result<> web_certificate::read() {
     auto is_it = [&](auto& x) { return to_pem(x) == to_pem(former.own); };
     if (std::ranges::any_of(chain, is_it)
         && std::ranges::none_of(made.value(), is_it, &site::own))
-      return refuse(files_.key, "has lost the key of one of its certificates");
+      return refuse(files_.key,
+                    "no longer contains the key of one of its certificates");
   }
   sites_ = std::move(made.value());
   choose_by_host(sites_);

@@ -118,8 +118,9 @@ std::optional<http::response> refuse_other_site(const http::request& x) {
   if ((origin.empty() || origin == own_origin(x))
       && (site.empty() || site == "same-origin" || site == "none"))
     return std::nullopt;
-  return http::problem(403, "forbidden",
-                       "a page of another site may change nothing here");
+  return http::problem(
+    403, "forbidden",
+    "cross-site requests from a browser may not change anything");
 }
 
 std::optional<http::response> guard_api(const http::request& x) {
@@ -256,8 +257,8 @@ std::optional<http::response> refuse_page(const http::request& x) {
   if (!x.at_second_port)
     return http::problem(
       403, "forbidden",
-      "web pages need a token here: pages of services have the same address, "
-      "so their authors could otherwise run commands");
+      "web pages need a token here: services are served from the same address, "
+      "so their pages could otherwise run commands");
   // The only pages on the second port are our own. A proxy replaces Host, so
   // the browser's word counts. It gives none over plain HTTP to another name,
   // which may be that of a stranger and resolve to the proxy.

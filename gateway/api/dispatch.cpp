@@ -64,7 +64,7 @@ std::string known_parameters(const route& x) {
   std::string names;
   for (auto& y : x.parameters)
     names.append(names.empty() ? "" : ", ").append(y.name);
-  return names.empty() ? "it has none" : "use " + names;
+  return names.empty() ? "this path takes no parameters" : "use " + names;
 }
 
 std::optional<error> check_query(const route& what,

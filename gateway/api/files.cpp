@@ -182,7 +182,8 @@ private:
     return fail(
       {ec::not_found, x.parts().empty()
                         ? "the task has no outputs, or has not succeeded"
-                        : "the outputs belong to its parts; ask one of them"});
+                        : "the outputs belong to the task's jobs or pieces; "
+                          "request the files of one of them"});
   }
 
   step on_tree() override {

@@ -50,7 +50,7 @@ result<proto::Request> ask_put(const call& x) {
                  "not a flow in JSON: " + read.error().message};
   if (!flow.name().empty() && flow.name() != flow_name(x))
     return error{ec::invalid_argument,
-                 "the body names another flow than the path"};
+                 "the flow name in the body differs from the name in the path"};
   flow.set_name(flow_name(x));
   return request;
 }

@@ -48,7 +48,7 @@ http::response answer_ready(const call&, const proto::Reply& x) {
   auto ready = health.notes().empty();
   // With these troubles it still answers, and services do not need its disk.
   for (auto& trouble : x.shards().troubles())
-    health.add_notes("the manager that was asked: " + trouble);
+    health.add_notes("the connected manager reports: " + trouble);
   health.set_status(ready ? "ok" : "unavailable");
   return json(health, ready ? 200 : 503);
 }

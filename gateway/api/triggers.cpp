@@ -34,7 +34,7 @@ result<> read_body(const call& x, const std::string& name, T& out) {
                  "the body is invalid: " + read.error().message};
   if (!out.name().empty() && out.name() != name)
     return error{ec::invalid_argument,
-                 "the body names something else than the path"};
+                 "the name in the body differs from the name in the path"};
   out.set_name(name);
   return ok();
 }

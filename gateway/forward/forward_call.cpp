@@ -210,7 +210,7 @@ void forward_call::on_refused(delivered x) {
   times_sent_ += end == delivery_end::lost ? 1 : 0;
   release(end == delivery_end::lost ? place_verdict::failed
                                     : place_verdict::refused);
-  decide(end, "its node says: " + x.refused);
+  decide(end, "its node reports: " + x.refused);
 }
 
 void forward_call::on_failure(failed_delivery x) {

@@ -16,8 +16,8 @@ namespace {
 http::response too_many_waiting_response(const std::string& name) {
   return http::problem(503, "overloaded",
                        "the service '" + name
-                         + "' cannot be reached at this time, and too many"
-                           " requests wait for it already");
+                         + "' cannot be reached at this time, and too many "
+                           "requests are already waiting for it");
 }
 
 } // namespace

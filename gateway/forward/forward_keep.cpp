@@ -72,10 +72,11 @@ http::response cannot_be_kept(const std::string& service) {
 
 /// Nobody knows what is on a disk that fails.
 http::response may_be_kept(const std::string& service) {
-  return http::problem(503, "kept",
-                       "the request did not reach the service '" + service
-                         + "' in time, and the disk of this gateway fails: it "
-                           "may still be delivered after the next start");
+  return http::problem(
+    503, "kept",
+    "the request did not reach the service '" + service
+      + "' in time, and the disk of this gateway is failing: it may still be "
+        "delivered after the next start");
 }
 
 } // namespace
@@ -133,10 +134,10 @@ void forwarder::core::report_abandoned() {
   if (n == 0)
     return;
   reported = counts.abandoned;
-  log::warn(
-    "gave up {} requests that were on disk and whose clients are gone: their "
-    "services could not be reached in time, failed, or no longer exist",
-    n);
+  log::warn("dropped {} requests that were saved on disk and whose clients "
+            "have disconnected: their services could not be reached in time, "
+            "failed, or no longer exist",
+            n);
 }
 
 // -- call ---------------------------------------------------------------------

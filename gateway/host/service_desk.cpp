@@ -230,9 +230,9 @@ std::optional<http::body_plan> service_desk::plan(const http::request& head) {
 void service_desk::serve(http::request x, http::exchange_ptr to) {
   auto whom = read_addressee(x);
   if (!whom) {
-    to->respond(http::problem(
-      400, "bad_request",
-      "only gateways can send requests here, because they name the instance"));
+    to->respond(http::problem(400, "bad_request",
+                              "only gateways can send requests to this port; "
+                              "send the request to a gateway instead"));
     return;
   }
   auto what = core_->services->find(whom->who, whom->epoch);

@@ -40,7 +40,7 @@ void connection::on_first_byte(bool is_local) {
     // server is stopping.
     read();
   } else {
-    refuse(400, "https_required", "this port speaks HTTPS: use https://");
+    refuse(400, "https_required", "this port requires HTTPS: use https://");
   }
 }
 

@@ -130,9 +130,10 @@ struct access_log::writer {
                 "not logged",
                 file.name().string(), std::generic_category().message(failure));
     else
-      log::warn("the access log {} lacks {} lines: its disk was too slow, or "
-                "failed",
-                file.name().string(), reported_drops);
+      log ::warn(
+        " the access log {} is missing {} lines : its disk was too slow , "
+        "or failed",
+        file.name().string(), reported_drops);
   }
 
   const access_log_limits limits;
@@ -170,8 +171,9 @@ access_log::~access_log() {
   x.changed.notify_all();
   if (!x.changed.wait_for(guard, x.limits.last_write,
                           [&] { return x.at == writer::phase::ended; }))
-    log::warn("the access log {} may lack its last lines: its disk is too slow",
-              x.file.name().string());
+    log::warn(
+      "the access log {} may be missing its last lines: its disk is too slow",
+      x.file.name().string());
 }
 
 void access_log::add(std::string_view line) {

@@ -60,16 +60,16 @@ void add_gauges(metrics_page& out, const std::vector<T>& xs, const char* name,
 void add_replication_groups(metrics_page& out, const proto::ShardsReply& x) {
   auto label = [](auto& y) { return metric_label("group", y.group()); };
   out.family("coppice_group_has_leader", "gauge",
-             "1 if the manager that was asked knows a leader of the group.");
+             "1 if the queried manager knows the leader of the Raft group.");
   for (auto& y : x.shards())
     out.add(label(y), sample_of(!y.leader().empty()));
   out.family("coppice_group_leader_info", "gauge",
-             "The manager that leads a group; always 1.");
+             "The manager that leads a Raft group; always 1.");
   for (auto& y : x.shards())
     if (!y.leader().empty())
       out.add(label(y) + ',' + metric_label("node", y.leader()), "1");
   out.family("coppice_group_term", "gauge",
-             "Term of a group, which grows with each election.");
+             "Term of a Raft group, which grows with each election.");
   for (auto& y : x.shards())
     out.add(label(y), sample_of(y.term()));
   out.single("coppice_cluster_data_lost", "gauge",
@@ -103,28 +103,29 @@ size_t add_nodes(metrics_page& out, const proto::NodesReply& all,
                       has_room};
   });
   add_gauges(out, xs, "coppice_node_up",
-             "1 if a node is healthy, 0 if it is down. One that has left has no"
-             " series.",
+             "1 if a node is healthy, 0 if it is down. A node that has left "
+             "the cluster has no series.",
              [](auto& x) { return sample_of(x.is_up()); });
   std::erase_if(xs, [](auto& x) { return !x.node->has_disk(); });
   add_gauges(out, xs, "coppice_node_disk_size_bytes",
              "Size of the file system that has a node's data folder.",
              [](auto& x) { return sample_of(x.node->disk().size_bytes()); });
-  add_gauges(out, xs, "coppice_node_disk_free_bytes",
-             "What a node may still use of that file system.",
-             [](auto& x) { return sample_of(x.node->disk().free_bytes()); });
+  add_gauges(
+    out, xs, "coppice_node_disk_free_bytes",
+    "Free space available to a node on the file system of its data folder.",
+    [](auto& x) { return sample_of(x.node->disk().free_bytes()); });
   add_gauges(out, xs, "coppice_node_disk_reserve_bytes",
              "Free space below which a manager refuses new work; 0 on other"
              " nodes.",
              [](auto& x) { return sample_of(x.node->disk().reserve_bytes()); });
   add_gauges(out, xs, "coppice_node_disk_health",
-             "0 if a node's disk is sound, 1 if it is slow, 2 if writes fail or"
-             " hang, 3 if it has damaged data.",
+             "0 if a node's disk is healthy, 1 if it is slow, 2 if writes fail "
+             "or hang, 3 if it has damaged data.",
              [](auto& x) { return std::to_string(x.node->disk().health()); });
   std::erase_if(xs, [](auto& x) { return !x.node->manager(); });
   add_gauges(out, xs, "coppice_manager_lagging",
-             "1 if a manager votes in a group, but lacks entries that are 10 s"
-             " old.",
+             "1 if a voting manager of a Raft group is missing log entries "
+             "that are 10 s old.",
              [](auto& x) { return sample_of(x.node->lags()); });
   return left_out;
 }
@@ -146,10 +147,11 @@ size_t add_fleets(metrics_page& out, const proto::NodesReply& all,
     = keep_first(xs, max_count, [](auto& x) { return x.of->healthy() == 0; });
   add_gauges(out, xs, "coppice_fleet_nodes", "Healthy nodes of a fleet.",
              [](auto& x) { return std::to_string(x.of->healthy()); });
-  add_gauges(out, xs, "coppice_fleet_slots", "Slots of these nodes.",
+  add_gauges(out, xs, "coppice_fleet_slots",
+             "Slots of the healthy nodes of a fleet.",
              [](auto& x) { return std::to_string(x.of->slots()); });
   add_gauges(out, xs, "coppice_fleet_taken_slots",
-             "Slots of these nodes that are taken.", [](auto& x) {
+             "Slots in use on the healthy nodes of a fleet.", [](auto& x) {
                return std::to_string(x.of->resources().promised_slots());
              });
   return left_out;
@@ -221,10 +223,9 @@ void add_lost_time(metrics_page& out, proto::LostTime all) {
   // appears with a nonzero value.
   for (auto cause : causes_of_loss)
     add_loss(all, cause, 0);
-  out.family(
-    "coppice_tasks_lost_seconds_total", "counter",
-    "Running time that was lost with attempts, from their start or last"
-    " checkpoint.");
+  out.family("coppice_tasks_lost_seconds_total", "counter",
+             "Running time wasted by lost attempts, counted from their start "
+             "or last checkpoint.");
   for (auto& x : all.items())
     out.add(metric_label("cause", x.cause()),
             seconds_of(static_cast<int64_t>(x.ms())));
@@ -240,12 +241,13 @@ size_t add_tasks(metrics_page& out, const proto::CountsReply& counts,
              "Tasks that wait for a worker, counted up to a limit.",
              [](auto& x) { return sample_of(x.waiting); });
   add_gauges(out, xs, "coppice_tasks_waiting_capped",
-             "1 if more tasks wait than were counted.",
+             "1 if more tasks are waiting than were counted.",
              [](auto& x) { return sample_of(x.more_wait); });
-  add_gauges(out, xs, "coppice_tasks_running", "Tasks that run.",
+  add_gauges(out, xs, "coppice_tasks_running", "Tasks that are running.",
              [](auto& x) { return sample_of(x.running); });
   add_gauges(out, xs, "coppice_tasks_recently_failed",
-             "Tasks that failed or timed out in this hour and the 23 before.",
+             "Tasks that failed or timed out in the current hour and the 23 "
+             "hours before it.",
              [](auto& x) { return sample_of(x.failed_lately); });
   std::erase_if(xs, [](auto& x) { return x.whole == nullptr; });
   add_gauges(out, xs, "coppice_tasks_oldest_waiting_seconds",
@@ -386,7 +388,8 @@ size_t add_file_store(metrics_page& out, const proto::FilesHead& all,
   out.add(metric_label("place", "buckets"), sample_of(all.bucket_bytes()));
   if (all.max_own_bytes() > 0)
     out.single("coppice_files_limit_bytes", "gauge",
-               "The most that the managers store (files.max_total).",
+               "Maximum total size of the files that the managers store "
+               "(files.max_total).",
                sample_of(all.max_own_bytes()));
   std::vector<labelled<proto::FilesHead::Product>> xs;
   for (auto& x : all.products())
@@ -409,15 +412,15 @@ void add_regenerations(metrics_page& out, const proto::RegenerationsReply& x) {
     return sample_of(n);
   };
   out.family("coppice_cluster_regenerations_total", "counter",
-             "Regenerations of nodes and services in the cluster that have"
-             " ended, by what they came to.");
+             "Regenerations of nodes and services in the cluster that have "
+             "ended, by outcome.");
   for (auto& [outcome, label] : {std::pair{proto::REGENERATED, "regenerated"},
                                  std::pair{proto::NOT_CURED, "not_cured"},
                                  std::pair{proto::ROLLED_BACK, "rolled_back"},
                                  std::pair{proto::LOST, "lost"}})
     out.add(metric_label("outcome", label), count_of(outcome));
   out.single("coppice_cluster_regenerations_in_progress", "gauge",
-             "Regenerations in the cluster that are under way.",
+             "Regenerations in the cluster that are in progress.",
              count_of(proto::UNDER_WAY));
 }
 
@@ -426,7 +429,7 @@ void add_regenerations(metrics_page& out, const proto::RegenerationsReply& x) {
 std::string render_cluster(const cluster_metric_data& x, size_t max_count) {
   metrics_page out;
   out.single("coppice_cluster_up", "gauge",
-             "1 if the cluster answered all questions of this scrape in time.",
+             "1 if the cluster answered all queries of this scrape in time.",
              sample_of(x.is_complete()));
   std::map<std::string, size_t> left_out;
   if (x.groups)
@@ -448,7 +451,8 @@ std::string render_cluster(const cluster_metric_data& x, size_t max_count) {
   if (x.regenerations)
     add_regenerations(out, *x.regenerations);
   out.family("coppice_cluster_left_out", "gauge",
-             "At least this many have no series, because there are too many.");
+             "Minimum number of items, by subject, that were left out of the "
+             "metrics to limit the number of series.");
   for (auto& [subject, n] : left_out)
     out.add(metric_label("subject", subject), std::to_string(n));
   return out.take();

@@ -29,8 +29,8 @@ void add_forwarder(metrics_page& out, const forward::forward_counts& x) {
   counter("coppice_forward_requests_total", "Requests to services.",
           x.requests);
   out.family("coppice_forward_answers_total", "counter",
-             "Requests to services that were answered, by the first digit of"
-             " their status; 'none': the client was gone.");
+             "Requests to services that were answered, by the first digit of "
+             "their status; 'none': the client disconnected.");
   for (size_t i = 0; i < x.answered.size(); ++i)
     out.add(i == 0 ? "class=\"none\"" : "class=\"" + std::to_string(i) + "xx\"",
             std::to_string(x.answered[i]));
@@ -43,24 +43,26 @@ void add_forwarder(metrics_page& out, const forward::forward_counts& x) {
   counter("coppice_forward_held_total",
           "Requests that had to wait for their service.", x.held);
   counter("coppice_forward_redelivered_total",
-          "Deliveries beyond the first of a request.", x.redelivered);
+          "Repeated deliveries of requests to services.", x.redelivered);
   counter("coppice_forward_refused_total",
-          "Requests to services that were refused because too many waited.",
+          "Requests to services that were refused because too many were "
+          "already waiting.",
           x.refused);
-  counter("coppice_forward_failures_total", "Deliveries that did not succeed.",
-          x.failures);
+  counter("coppice_forward_failures_total",
+          "Failed deliveries of requests to services.", x.failures);
   out.single("coppice_forward_on_disk_requests", "gauge",
              "Requests to services with save = disk that are on disk.",
              std::to_string(x.on_disk_now));
   counter("coppice_forward_restored_total",
-          "Requests that were on disk at the start, to be delivered.",
+          "Requests that the gateway restored from disk at startup in order to "
+          "deliver them.",
           x.restored);
   counter("coppice_forward_disk_refused_total",
           "Requests to services that were refused because the disk failed.",
           x.disk_refused);
   counter("coppice_forward_abandoned_total",
-          "Requests that were on disk, came to nothing, and nobody was left to"
-          " be told.",
+          "Requests saved on disk that were dropped without success after "
+          "their client had disconnected.",
           x.abandoned);
 }
 
@@ -75,14 +77,14 @@ void add_services(metrics_page& out,
                   const std::vector<forward::service_traffic>& xs) {
   auto label = [](auto& x) { return metric_label("service", x.name); };
   out.family("coppice_service_requests_total", "counter",
-             "Requests to a service that were answered, by status; 'none': the"
-             " client was gone.");
+             "Requests to a service that were answered, by status; 'none': the "
+             "client disconnected.");
   for (auto& x : xs)
     for (auto& [status, n] : x.statuses)
       out.add(label(x) + ',' + code_label(status), std::to_string(n));
   out.family("coppice_service_request_duration_seconds", "summary",
-             "From when a request to a service came to the end of its answer,"
-             " in seconds.");
+             "Time from the arrival of a request for a service to the end of "
+             "its response, in seconds.");
   for (auto& x : xs) {
     out.add(label(x), metric_number(x.took.count()), "_sum");
     out.add(label(x), std::to_string(x.answered), "_count");
@@ -104,9 +106,11 @@ void add_process(metrics_page& out, const process_numbers& x) {
              "Address space of the node process, in bytes; the databases are"
              " mapped into it.",
              std::to_string(x.virtual_bytes));
-  out.single("process_open_fds", "gauge", "Files that are open.",
+  out.single("process_open_fds", "gauge",
+             "Open file descriptors of the node process.",
              std::to_string(x.open_fds));
-  out.single("process_max_fds", "gauge", "Files that may be open.",
+  out.single("process_max_fds", "gauge",
+             "Maximum number of open file descriptors.",
              std::to_string(x.max_fds));
 }
 
@@ -154,7 +158,8 @@ metrics_book::render(std::string_view node, const http::server_counts& counts,
                      const std::vector<forward::service_traffic>& services,
                      std::optional<uint64_t> dropped_lines) const {
   metrics_page out;
-  out.family("coppice_node_info", "gauge", "Who answers; always 1.");
+  out.family("coppice_node_info", "gauge",
+             "The node that serves these metrics; always 1.");
   out.add(metric_label("node", node), "1");
   out.family("coppice_http_requests_total", "counter",
              "HTTP requests that were answered.");
@@ -163,8 +168,8 @@ metrics_book::render(std::string_view node, const http::server_counts& counts,
               + '"',
             std::to_string(n));
   out.family("coppice_http_request_duration_seconds", "histogram",
-             "From the last byte of a request to the beginning of its answer,"
-             " in seconds.");
+             "Time from the last byte of a request to the start of its "
+             "response, in seconds.");
   for (auto& [operation, x] : durations_) {
     auto label = operation_label(operation);
     uint64_t count = 0;
@@ -194,7 +199,7 @@ metrics_book::render(std::string_view node, const http::server_counts& counts,
   add_process(out, process);
   out.single(
     "process_start_time_seconds", "gauge",
-    "When the node process began, Unix time in seconds.",
+    "Start time of the node process, as Unix time in seconds.",
     metric_number(
       std::chrono::duration<double>{began_.time_since_epoch()}.count()));
   return out.take();

@@ -187,7 +187,8 @@ std::string make_id() {
   thread_local size_t used = lots.size();
   if (used == lots.size()) {
     if (::getentropy(lots.data(), lots.size()) != 0)
-      throw std::runtime_error{"the system has no random numbers"};
+      throw std::runtime_error{
+        "the operating system cannot provide random numbers"};
     used = 0;
   }
   std::string id;

@@ -115,7 +115,7 @@ void upstream_link::abandon() {
 void upstream_link::on_deadline() {
   switch (phase_) {
     case phase::connecting:
-      fail(delivery_end::not_connected, "no connection in time");
+      fail(delivery_end::not_connected, "connecting timed out");
       break;
     case phase::waiting:
       fail(delivery_end::late, "no answer in time");
@@ -348,7 +348,7 @@ void upstream_link::parse_part() {
   if (ended_ && !parser_->is_done() && !code && !is_full())
     parser_->put_eof(code);
   if (code && code != beast::http::error::need_buffer) {
-    fail(delivery_end::answering, "its answer broke off: " + code.message());
+    fail(delivery_end::answering, "its answer was cut off: " + code.message());
     return;
   }
   auto part = std::exchange(parser_->body, {});

@@ -49,9 +49,9 @@ CAF_TEST(any manager admits any number until it expires) {
   CAF_CHECK(fails_with(join(manager, "a"), "must begin with"));
   CAF_CHECK(
     fails_with(join(tls::found_cluster("a", {}, after(0)).value(), "spot-1"),
-               "not of this cluster"));
+               "not for this cluster"));
   invitation.set_expires_ms(invitation.expires_ms() + 1);
-  CAF_CHECK(fails_with(join(manager, "spot-1"), "not of this cluster"));
+  CAF_CHECK(fails_with(join(manager, "spot-1"), "not for this cluster"));
 }
 
 CAF_TEST(a credential lasts a day and renews until its fleet is revoked) {

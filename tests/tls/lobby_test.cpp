@@ -100,7 +100,7 @@ CAF_TEST(mistakes are named at the end that dials) {
   auto early = signed_by(manager, worker.holder(), 2);
   open(manager);
   for (auto& x : {expired, early})
-    CAF_CHECK(fails_with(dial(x), "by the clock of the other end"));
+    CAF_CHECK(fails_with(dial(x), "according to the other end's clock"));
   CAF_CHECK(fails_with(dial(tls::found_cluster("a", {}, after(0)).value()),
                        "different clusters"));
   open(expired);

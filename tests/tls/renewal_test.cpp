@@ -27,7 +27,8 @@ CAF_TEST(only a manager gets the key of the CA) {
 
 CAF_TEST(a file that is not whole says what it lacks) {
   CAF_CHECK(fails_with(parse_credential(grant_of(client)), "no private key"));
-  CAF_CHECK(fails_with(parse_credential(private_pem(client.secret)), "lacks"));
+  CAF_CHECK(
+    fails_with(parse_credential(private_pem(client.secret)), "is missing"));
   CAF_CHECK(
     fails_with(parse_credential(private_pem(worker.secret) + grant_of(client)),
                "do not belong together"));
@@ -50,7 +51,7 @@ CAF_TEST(a damaged chain does not replace a whole one) {
   std::ofstream{file} << text;
   auto web = web_certificate::open({file, file}).value();
   std::ofstream{file} << text.substr(0, text.size() - 100);
-  CAF_CHECK(web->trouble(now).value_or("").starts_with("HTTPS goes on with"));
+  CAF_CHECK(web->trouble(now).value_or("").starts_with("HTTPS continues with"));
   CAF_CHECK(web_certificate::open({file, file}));
 }
 
@@ -77,12 +78,12 @@ CAF_TEST(a renewal needs a valid credential and its key) {
   CAF_CHECK(fails_with(answer(revoking("ann", now), 0), "revoked"));
   CAF_CHECK(fails_with(answer({}, 4), "expired"));
   request.set_public_key(public_pem(make_key()));
-  CAF_CHECK(fails_with(answer({}, 0), "does not prove"));
+  CAF_CHECK(fails_with(answer({}, 0), "is not signed with"));
   request = renewal{worker, {"a,URI:coppice:manager:a::1"}}.request();
   CAF_CHECK(fails_with(answer({}, 0), "not a host name"));
   auto other = found_cluster("a", {}, after(0)).value();
   request = renewal{signed_by(other, client.holder()), {}}.request();
-  CAF_CHECK(fails_with(answer({}, 0), "does not prove"));
+  CAF_CHECK(fails_with(answer({}, 0), "is not signed with"));
 }
 
 CAF_TEST(an invitation is good once and for an hour) {

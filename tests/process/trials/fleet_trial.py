@@ -28,7 +28,8 @@ def files(*place):
         file = x.invite_fleet("spot")
         x.refuses("would be revoked with", "tls", "invite", "fleet", "a")
         word = file.read_text()
-        for cause, text in ("cut or changed", word[:-9]), ("not an invit", ""), ("not for a", x.invite("worker", "w")):
+        for cause, text in (("truncated or changed", word[:-9]), ("not an invit", ""),
+                            ("not for a", x.invite("worker", "w"))):
             file.write_text(text)
             x.refuses(cause, "node", "--join", file)
         file.write_text(word, encoding="utf-16", newline="\r\n")

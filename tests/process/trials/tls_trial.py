@@ -105,7 +105,7 @@ def check_secrecy(cluster):
     assert len(packets) > 20 and not any(MARK.encode() in x for x in packets)
     assert curl("--cacert", authority, f"https://{HOST}:8000/s/web/big") == (cluster.folder / "big").read_text()
     assert "token" in curl("--cacert", authority, f"https://{HOST}:8001/v1/nodes")
-    assert "this port speaks HTTPS" in curl(f"http://{HOST}:8002/s/web/page")
+    assert "this port requires HTTPS" in curl(f"http://{HOST}:8002/s/web/page")
     listener = json.loads(cluster.ask("service", "show", "web", "--json"))["places"][0]["address"]
     assert MARK not in curl(f"http://{listener}/page") + curl("-k", f"https://{listener}/page")
 
@@ -134,7 +134,7 @@ def check_mistakes(cluster):
     """Each mistake gives one line where it can be mended."""
     first = cluster.first
     word = cluster.invite("client", "once", "viewer")
-    cluster.refuses("cut or changed", "tls", "join", first.address, word[:-5], client="once")
+    cluster.refuses("truncated or changed", "tls", "join", first.address, word[:-5], client="once")
     cluster.refuses("only manager a accepts", "tls", "join", cluster.nodes["b"].address, word, client="once")
     cluster.refuses("another credential, of client ann", "tls", "join", first.address, word, client="ann")
     cluster.ask("tls", "join", first.address, f" '{word}'\r\n", client="once")
@@ -158,8 +158,8 @@ def check_mistakes(cluster):
     with SecureCluster(cluster.binary, cluster.folder / "other", 7500, "x") as other:
         other.refuses("turn TLS on", "node", "--config", other.first.conf)
         other.found()
-        cluster.refuses("of different clusters", "nodes", "-c", other.address, client="ann")
-        cluster.refuses("of another cluster", "tls", "join", other.address, word, client="lost")
+        cluster.refuses("to different clusters", "nodes", "-c", other.address, client="ann")
+        cluster.refuses("for another cluster", "tls", "join", other.address, word, client="lost")
     curl("-k", f"https://{first.address}/")
     eventually(lambda: "this port is not for HTTPS" in first.log(), "the line about HTTPS")
 
