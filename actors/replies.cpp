@@ -15,8 +15,9 @@ namespace coppice {
 namespace {
 
 std::string say_silence(const caf::error& why) {
-  return why == caf::sec::request_timeout ? "the log did not answer in time"
-                                          : "the log is starting again";
+  return why == caf::sec::request_timeout
+           ? "the replicated log did not answer in time"
+           : "the replicated log is restarting";
 }
 
 } // namespace

@@ -44,8 +44,9 @@ result<std::vector<std::string>> check_owners(const table_view& view,
                                               const proto::Request& x) {
   auto& change = x.change_flows().change();
   if (has_private_env(change))
-    return error{ec::invalid_argument, "everybody can read a definition, so it "
-                                       "has no private_env; use a secret"};
+    return error{ec::invalid_argument,
+                 "definitions are readable by everybody, so they cannot have "
+                 "private_env; use a secret"};
   auto caller = owner_named_by(x.by());
   auto is_member = x.role() == proto::MEMBER;
   auto names = replaced_names(change);

@@ -217,8 +217,9 @@ private:
                      "on: " + no_such_definition(view_, name, true).message};
     }
     if (okay_ && in_circles_.contains(x.name()) && starts_itself(x))
-      return error{ec::invalid_argument, "on: it would start itself again and "
-                                         "again; use 'when' to prevent that"};
+      return error{ec::invalid_argument,
+                   "on: the trigger would start itself in an endless loop; use "
+                   "'when' to prevent that"};
     auto service = service_of(x);
     if (service.empty() || get_service(view_, service))
       return ok();

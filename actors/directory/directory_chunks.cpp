@@ -80,8 +80,8 @@ struct chunk_replication {
   /// The members that have not answered.
   std::set<uint64_t> pending{};
 
-  proto::Reply failure
-    = refusal(ec::overloaded, "no majority of the managers takes files");
+  proto::Reply failure = refusal(
+    ec::overloaded, "a majority of the managers is not accepting files");
 };
 
 } // namespace
@@ -94,7 +94,8 @@ void directory_state::route_chunks(proto::Request& x, const reply_handler& f) {
   // again.
   if (own == 0 || (member != own && !x.group().empty())) {
     auto reply = refusal(ec::unreachable,
-                         "node " + options.node + " is not that manager");
+                         "node " + options.node
+                           + " is not the manager that the request is for");
     return f(reply);
   }
   if (member == own)

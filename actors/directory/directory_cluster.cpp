@@ -174,8 +174,9 @@ void directory_state::ask_node(proto::Request& x, const reply_handler& f) {
     return ask(cluster_group, std::move(x), answer);
   if (options.parts)
     return deliver(options.parts, std::move(x), answer);
-  auto reply = refusal(ec::not_found,
-                       "nobody supervises the parts of node " + options.node);
+  auto reply
+    = refusal(ec::not_found,
+              "no supervisor is running for the parts of node " + options.node);
   f(reply);
 }
 

@@ -84,8 +84,9 @@ bool directory_state::has_files_group() const {
 
 void directory_state::ask_files(proto::Request& x, const reply_handler& f) {
   if (!options.keeps_files) {
-    auto reply = refusal(ec::invalid_argument,
-                         "what a node starts by itself cannot have files");
+    auto reply
+      = refusal(ec::invalid_argument,
+                "a task that a node starts locally cannot use stored files");
     return f(reply);
   }
   // A query for the size of a file store that does not exist yet gets an empty

@@ -39,7 +39,7 @@ void warn_of_changes(const proto::Reply& found, proto::RetryReply& out) {
     auto [known, is_new] = by_run.try_emplace(origin.run());
     if (is_new)
       known->second = found.has_error()
-                        ? "cannot tell whether " + origin.flow()
+                        ? "cannot check whether " + origin.flow()
                             + " has changed: " + found.error().message()
                         : warn_of_change(origin, latest);
     item.set_warning(known->second);

@@ -87,7 +87,7 @@ result<proto::Reply> relay_chunks(file_access how,
 void report_upload_outcome(node_troubles& to, const result<>& outcome) {
   if (outcome || s3::is_bucket_error(outcome.error()))
     to.set_of("bucket", outcome ? ""
-                                : "its bucket takes no uploads: "
+                                : "uploads to its S3 bucket fail: "
                                     + outcome.error().message);
 }
 
@@ -187,7 +187,9 @@ file_desk_state::store_objects(proto::Command x, uint64_t upload,
   auto& y = *x.mutable_store_files();
   if (y.has_bucket()) {
     if (y.touch_size() > 0 || !std::ranges::all_of(y.objects(), has_chunk_data))
-      return refusal(ec::invalid_argument, "chunks must be sent by themselves");
+      return refusal(
+        ec::invalid_argument,
+        "a request that uploads chunks to a bucket must contain nothing else");
     if (std::ranges::any_of(y.objects(),
                             [](auto& z) { return z.data().size() < z.size(); }))
       return refusal(store_has_changed());
@@ -301,8 +303,9 @@ caf::result<proto::Reply> file_desk_state::query(const proto::Request& x) {
 
 caf::result<proto::Reply> file_desk_state::relay(relay_work work) {
   if (relays.size() >= max_relays)
-    return refusal(ec::overloaded, "too many transfers wait for this manager; "
-                                   "with S3, give the workers files.keys");
+    return refusal(ec::overloaded,
+                   "too many file transfers are waiting for this manager; with "
+                   "S3, set files.keys on the workers");
   if (!line)
     line.emplace(self->system(), front, file_access{{}, options.keys});
   auto number = ++last_relay_number;

@@ -202,7 +202,8 @@ void group_state::on_overdue(uint64_t number) {
   if (std::any_of(ending.begin(), ending.end(), lives))
     self->quit(caf::make_error(
       caf::sec::runtime_error,
-      options.replicate.group + ": actors of its previous lead did not stop"));
+      options.replicate.group
+        + ": actors from its previous term as leader did not stop"));
 }
 
 void group_state::on_exit(const caf::exit_msg& x) {

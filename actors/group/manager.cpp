@@ -103,7 +103,7 @@ void manager_state::init(manager_options xs, group_contacts ys,
   }
   if (set_aside) // There is a cluster, whoever else has lost data.
     return start(cluster_group, {});
-  log::info("{} waits for the other managers, to found the cluster with them",
+  log::info("{} waits for the other managers before it creates the cluster",
             name);
   self->request(contacts.links, caf::infinite, atom::found::value)
     .then([this](const founding& x) {
@@ -238,7 +238,7 @@ void manager_state::look_after_set_aside() {
   if (!set_aside || !votes(cluster_group)
       || !std::ranges::all_of(*set_aside, votes))
     return;
-  log::info("{} has caught up, and deletes the groups that it set aside", name);
+  log::info("{} has caught up, and deletes the old copies of its groups", name);
   set_aside.reset();
   options.groups.replicate.disk->set_catching_up(false);
   // Without a thread, the next start deletes them.

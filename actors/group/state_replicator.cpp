@@ -239,7 +239,7 @@ void state_replicator_state::propose_waiting() {
   for (auto& x : std::exchange(waiting, {})) {
     if (!are_chunks_safe(x.command)) {
       x.answer.deliver(refused(
-        {ec::not_found, "the managers have changed during the transfer"}));
+        {ec::not_found, "the set of managers changed during the transfer"}));
       continue;
     }
     auto bytes = x.command.ByteSizeLong();
@@ -285,7 +285,7 @@ void state_replicator_state::propose_entry(flight x) {
   // A member that lacks entries knows neither the time nor the table format.
   if (!member->ready_to_lead())
     return answer(x.answers,
-                  refused({ec::not_leader, "this manager does not lead"}));
+                  refused({ec::not_leader, "this manager is not the leader"}));
   proposed_at = self->clock().now();
   set_times(x.entry);
   std::string data;
@@ -315,7 +315,8 @@ void state_replicator_state::propose_barriers() {
     return;
   auto xs = std::exchange(waiting_barriers, {});
   if (!member->ready_to_lead())
-    return answer(xs, refused({ec::not_leader, "this manager does not lead"}));
+    return answer(xs,
+                  refused({ec::not_leader, "this manager is not the leader"}));
   if (member->alone())
     return answer(xs, {});
   // Any entry that was proposed after the request will do.
@@ -345,7 +346,7 @@ void state_replicator_state::fail_flights() {
       y.deliver(caf::make_error(caf::sec::runtime_error));
   for (auto& x : std::exchange(barriers, {}))
     answer(x.answers,
-           refused({ec::not_leader, "this manager no longer leads"}));
+           refused({ec::not_leader, "this manager is no longer the leader"}));
 }
 
 void state_replicator_state::end_turn() {
@@ -398,7 +399,7 @@ void state_replicator_state::stop(const error& why) {
 
 void state_replicator_state::abandon_requests() {
   fail_flights();
-  auto why = refused({ec::not_leader, "this manager no longer leads"});
+  auto why = refused({ec::not_leader, "this manager is no longer the leader"});
   for (auto& x : std::exchange(waiting, {}))
     x.answer.deliver(why);
   answer(waiting_barriers, why);

@@ -207,7 +207,8 @@ void state_replicator_state::yield_lead() {
     return;
   stuck = true;
   if (is_fit)
-    log::info("{} goes to another manager: the disk of this one is bad",
+    log::info("{} transfers its leadership to another manager: this manager's "
+              "disk is slow or failing",
               options.group);
 }
 

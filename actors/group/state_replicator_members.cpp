@@ -171,7 +171,7 @@ proto::Reply state_replicator_state::show_managers() const {
 caf::result<proto::Reply>
 state_replicator_state::change_manager(const proto::ManagerRequest& x) {
   if (!member->ready_to_lead())
-    return refusal(ec::not_leader, "this manager does not lead");
+    return refusal(ec::not_leader, "this manager is not the leader");
   if (x.action_case() == proto::ManagerRequest::kTransfer)
     return transfer_lead(x.transfer());
   if (!is_cluster())
@@ -189,7 +189,7 @@ state_replicator_state::change_manager(const proto::ManagerRequest& x) {
           ec::invalid_argument,
           "manager " + options.node
             + " cannot work with other managers, because its cluster.managers "
-              "is empty; name at least itself there");
+              "is empty; list at least this manager there");
       row.set_name(x.add().name());
       row.set_address(x.add().address());
       return propose_manager(std::move(row));
@@ -203,7 +203,7 @@ state_replicator_state::change_manager(const proto::ManagerRequest& x) {
       break;
   }
   return refusal(ec::protocol_violation,
-                 "the change of managers names no action");
+                 "the request to change the managers has no action");
 }
 
 caf::result<proto::Reply>
@@ -244,7 +244,7 @@ state_replicator_state::refuse_removal(const std::string& x) const {
   }
   if (x == options.node && member->alone())
     return error{ec::invalid_argument,
-                 "manager " + x + " is the only one that votes"};
+                 "manager " + x + " is the only voting manager"};
   return std::nullopt;
 }
 

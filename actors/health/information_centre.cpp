@@ -72,9 +72,10 @@ information_centre_state::on_register(const proto::Registration& x,
   worker_key start{x.node(), x.incarnation()};
   if (may_be_deposed()) {
     list->heard(start, now());
-    set_error(*reply.mutable_error(),
-              {ec::not_leader, "this manager is waiting for its disk, and "
-                               "another one may lead by now; try again"});
+    set_error(
+      *reply.mutable_error(),
+      {ec::not_leader, "this manager is waiting for its disk, and another "
+                       "manager may be the leader by now; try again"});
     promise.deliver(std::move(reply));
     return promise;
   }
@@ -96,7 +97,7 @@ information_centre_state::on_register(const proto::Registration& x,
               subscribe(start, from);
             else // A later start was faster.
               set_error(*reply.mutable_error(),
-                        {ec::conflict, "a later start of node " + start.node
+                        {ec::conflict, "a newer process of node " + start.node
                                          + " has registered"});
             promise.deliver(std::move(reply));
           });
@@ -121,13 +122,13 @@ information_centre_state::refuse(const proto::Registration& x) const {
       "node " + x.node() + " must restart: "
         + (row->start == start
              ? "it has left the cluster"
-             : "a later start with the same node.id has registered")};
+             : "a newer process with the same node.id has registered")};
   if (lives_elsewhere(x))
     return error{ec::overloaded, "a node " + x.node() + " is alive at "
                                    + decode_card(row->card).address()
                                    + ", and this one is at "
                                    + decode_card(x.card()).address()
-                                   + ": each node needs a node.id of its own"};
+                                   + ": each node needs a unique node.id"};
   return std::nullopt;
 }
 
@@ -374,7 +375,8 @@ void information_centre_state::on_tick() {
   if (braked)
     log::warn("{}: {}", name, brake.explain());
   else
-    log::info("{} declares silent nodes down after the usual time again", name);
+    log::info("{} uses the normal timeout again to declare silent nodes down",
+              name);
   note(braked ? brake.explain()
               : "Silent nodes are declared down after the usual time again.");
 }

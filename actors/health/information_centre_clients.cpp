@@ -80,9 +80,10 @@ information_centre_state::on_request(const proto::Request& x) {
                                     + in_quotes(command.node())
                                     + "; 'coppice nodes' lists them");
   if (command.forgotten() && row->state == node_state::healthy)
-    return refusal(ec::conflict, "node " + command.node()
-                                   + " is healthy; stop it first, or it "
-                                     "would come back");
+    return refusal(
+      ec::conflict,
+      "node " + command.node()
+        + " is healthy; stop it first, or it would rejoin the cluster");
   return change(std::move(command), std::move(done));
 }
 
@@ -139,9 +140,9 @@ information_centre_state::list_nodes(const proto::NodesRequest& what) const {
   }
   for (auto& [node, at] : twins)
     if (now() - at < std::chrono::seconds{10})
-      out.add_notes(
-        "A second node with the id " + node
-        + " is refused; give it its own, or let clones join a fleet.");
+      out.add_notes("A second node with the id " + node
+                    + " is refused; give it a unique node.id, or let cloned "
+                      "machines join a fleet.");
   if (auto why = list->book().brake().explain(); !why.empty())
     out.add_notes(std::move(why));
   return reply;

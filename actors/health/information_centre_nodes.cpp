@@ -27,7 +27,7 @@ information_centre_state::ask_node(const std::string& node,
   if (known == subscribers.end()) {
     auto why = list->table().find(node)
                  ? "node " + in_quotes(node)
-                     + " is not connected; 'coppice nodes' says since when"
+                     + " is not connected; 'coppice nodes' shows since when"
                  : "there is no node " + in_quotes(node)
                      + "; 'coppice nodes' lists them";
     return refusal(ec::not_found, std::move(why));

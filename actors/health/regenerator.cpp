@@ -29,9 +29,10 @@ constexpr size_t max_asks = 100;
 
 proto::Error unknown_begin() {
   proto::Error out;
-  set_error(out, {ec::deadline_exceeded,
-                  "whether the regeneration started is unknown, because this "
-                  "manager lost the lead; 'coppice regenerations' shows it"});
+  set_error(out,
+            {ec::deadline_exceeded,
+             "whether the regeneration started is unknown, because this "
+             "manager lost the leadership; check 'coppice regenerations'"});
   return out;
 }
 
@@ -289,8 +290,8 @@ void regenerator_state::waiting_ask::finish() {
     return;
   }
   proto::Error not_tried;
-  not_tried.set_message(
-    "it was not tried, because the one before it failed; request it again");
+  not_tried.set_message("this regeneration was not attempted, because the "
+                        "previous one failed; request it again");
   while (!rows.empty())
     leave_out(not_tried, false);
   *reply.mutable_regenerate() = std::move(said);

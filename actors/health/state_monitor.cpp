@@ -267,8 +267,8 @@ void state_monitor_state::on_alive(const proto::KeepAliveAck& x,
       return;
     case admission::over:
       log::error(
-        "{}: node {} must restart: a later start with the same node.id has "
-        "registered, or this one was reported to have left",
+        "{}: node {} must restart: a newer process with the same node.id has "
+        "registered, or this node was reported to have left the cluster",
         name, options.start.node);
       forget_centre();
       return options.over();

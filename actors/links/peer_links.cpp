@@ -316,8 +316,8 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
                    + ": install the version of the other managers"};
   if (x.member() == options.member || x.member() == 0)
     return error{ec::conflict, "manager " + x.node()
-                                 + " has the member number of this one: was "
-                                   "its data folder copied?"};
+                                 + " has the same member number as this "
+                                   "manager: was its data folder copied?"};
   auto& to = i->second;
   auto own_lineage = lineage();
   if (x.has_lineage() && own_lineage && x.lineage() != *own_lineage) {

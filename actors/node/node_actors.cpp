@@ -247,7 +247,7 @@ private:
             all.push_back(known);
           if (own_cluster_failed_)
             all.emplace_back(
-              "it cannot start triggers by itself; its log says why");
+              "it cannot start triggers locally; see its log for the reason");
           add_troubles(config_, start_.security, all);
           commands_.add_troubles(all);
           for (auto& x : strays_->troubles(sys_.clock().now()))

@@ -76,7 +76,7 @@ void node_commands::add_troubles(std::vector<std::string>& out) const {
     if (!all.empty())
       out.push_back(all.begin()->second);
     if (all.size() > 1)
-      out.back() += "; other tasks with trouble over their files: "
+      out.back() += "; other tasks with file problems: "
                     + std::to_string(all.size() - 1);
   });
 }

@@ -251,16 +251,15 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
   auto ram
     = x.worker.ram_bytes.value_or(all - std::min(all / 10, most_reserve));
   if (ram > all)
-    log::warn(
-      "{}: this node has only {} MiB, so the kernel may kill tasks that "
-      "stay within their ram",
-      x.where("worker.ram"), all >> 20);
+    log::warn("{}: this node has only {} MiB, so the kernel may kill even "
+              "tasks that stay within their ram limit",
+              x.where("worker.ram"), all >> 20);
   auto given = find_gpus();
   auto gpus = x.worker.gpus.value_or(given.names);
   for (auto& name : gpus)
     if (!given.variable.empty() && std::ranges::count(given.names, name) == 0)
-      log::warn("{}: GPU {} is not in this node's {}, so it may be somebody "
-                "else's; 'auto' offers those that are",
+      log::warn("{}: GPU {} is not in this node's {}, so it may belong to "
+                "somebody else; 'auto' offers only the GPUs listed there",
                 x.where("worker.gpus"), name, given.variable);
   if (!x.worker.gpus && gpus.empty())
     log::warn("{}: no GPU was found", x.where("worker.gpus"));

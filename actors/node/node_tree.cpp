@@ -41,7 +41,8 @@ void node_tree::add(const std::string& name, const caf::actor& x,
         if (!y.why)
           return;
         // The node was told to stop while this part was starting.
-        log::info("{} ends at once: {}", name, y.why->message);
+        log::info("{} is stopped right after its start: {}", name,
+                  y.why->message);
         self->send_exit(x, caf::exit_reason::user_shutdown);
       },
       [](const caf::error&) { /* It has given up, and said so. */ });

@@ -43,7 +43,8 @@ node_config alone(node_config x) {
 /// Empties a folder that was copied from a node with another name.
 bool set_aside(const std::filesystem::path& dir, uint64_t incarnation) {
   auto to = dir.string() + '.' + std::to_string(incarnation);
-  log::warn("{} has the runs of a node with another name; it is moved to {}",
+  log::warn("{} contains the runs of a node with another name; the folder is "
+            "moved to {}",
             dir.string(), to);
   std::error_code err;
   std::filesystem::rename(dir, to, err);
@@ -109,12 +110,13 @@ bool has_own_cluster(const node_config& x) {
 api_actor start_own_cluster(caf::actor_system& sys,
                             own_cluster_options options) {
   auto node = options.config.node.id;
-  log::info("node {} starts a cluster of its own, to start triggers by itself",
-            node);
+  log::info(
+    "node {} starts a private one-node cluster, to start triggers locally",
+    node);
   auto started = start(sys, std::move(options));
   if (started)
     return started.value();
-  log::error("node {} cannot start triggers by itself: {}", node,
+  log::error("node {} cannot start triggers locally: {}", node,
              started.error().message);
   return {};
 }

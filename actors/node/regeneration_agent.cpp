@@ -111,8 +111,8 @@ void regeneration_agent_state::ask_successor() {
     next->is_possible = adopts();
     next->is_checked = true;
     if (!next->is_possible)
-      log::warn("{}: the next program cannot adopt commands, so they are "
-                "drained",
+      log::warn("{}: the new Coppice binary cannot take over running commands, "
+                "so the node is drained first",
                 name);
   };
   has_asked_successor = run_in_own_thread(ask);

@@ -105,8 +105,8 @@ void process_run_state::on_exited(const proto::CommandExited& x) {
     return finish(proto::SERVICE_STOPPED, ended_for);
   if ((leaving || x.stopped()) && trouble.empty() && options.keeper && restored
       && !captured)
-    log::error("service {} lost what it did since its state was last saved: it "
-               "ended by itself",
+    log::error("service {} exited unexpectedly, and lost the changes since its "
+               "state was last saved",
                options.start.who.service);
   // The launcher ends the command with its lease, even if the node is frozen.
   auto& lease = options.start.lease;
@@ -182,8 +182,8 @@ void process_run_state::await_requests() {
     return;
   }
   if (unsaved)
-    log::error("service {} loses what it did since its state was last saved: "
-               "it could not be saved again in time",
+    log::error("service {} loses the changes since its state was last saved: "
+               "the final save did not finish in time",
                options.start.who.service);
   stopped = true;
   stop(options.term_grace);

@@ -189,7 +189,7 @@ service_placer_state::poll(const proto::ServicesRequest& x) {
   if (polls.size() >= options.max_waiting)
     return refusal(
       ec::overloaded,
-      "too many clients are waiting for news of the services; try again later");
+      "too many clients are waiting for service updates; try again later");
   auto wait = std::chrono::milliseconds{
     std::clamp<int64_t>(x.wait_ms(), 0, max_wait_ms)};
   if (!x.node().empty()) {

@@ -20,11 +20,13 @@ namespace {
 class process_state : public native_service {
 public:
   service_effect handle(const service_request&) const override {
-    throw std::logic_error{"the state of a process handles nothing"};
+    throw std::logic_error{
+      "the saved state of a process service cannot handle requests"};
   }
 
   void apply(std::string_view) override {
-    throw std::logic_error{"the state of a process has no events"};
+    throw std::logic_error{
+      "the saved state of a process service has no events"};
   }
 
   std::string save() const override {

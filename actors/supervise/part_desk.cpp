@@ -71,7 +71,7 @@ caf::result<proto::Reply> part_desk_state::on_request(proto::Request& x) {
   if (i == parts.end()) {
     finish(no_such_part(first, parts));
   } else if (!i->handle) {
-    finish(refusal(ec::not_found, in_quotes(first) + " does not run"));
+    finish(refusal(ec::not_found, in_quotes(first) + " is not running"));
   } else if (wanted.path_size() == 1) {
     for_part(*i, wanted);
   } else if (!i->has_parts) {
@@ -176,8 +176,9 @@ void part_desk_state::pass_on(const known_part& part, proto::Request x,
         finish(std::move(out));
       },
       [this, who = part.row.name()](const caf::error& why) {
-        auto text = why == caf::sec::unexpected_message ? " takes no requests"
-                                                        : " does not answer";
+        auto text = why == caf::sec::unexpected_message
+                      ? " does not accept requests"
+                      : " does not answer";
         finish(refusal(ec::deadline_exceeded, in_quotes(who) + text));
       });
 }

@@ -36,8 +36,9 @@ caf::result<proto::Reply> client_desk_state::on_request(proto::Request& x) {
     case proto::Request::kClientLease:
       return take_news(x);
     default:
-      return refusal(ec::protocol_violation,
-                     "the client desk does not know this request");
+      return refusal(
+        ec::protocol_violation,
+        "the handler for scheduling clients does not know this request");
   }
 }
 
@@ -71,7 +72,8 @@ caf::result<proto::Reply> client_desk_state::lease_tasks(proto::Request& x) {
     okay = expect_format(*store, dependencies_format);
     bind_to_queue(owner_named_by(x.by()), wanted);
   } else if (okay && is_private_client(client_node(wanted.client()))) {
-    okay = error{ec::invalid_argument, "the name of a client has no colon"};
+    okay = error{ec::invalid_argument,
+                 "the name of a client must not contain a colon"};
   }
   if (!okay)
     return refusal(okay.error());
@@ -138,9 +140,8 @@ client_desk_state::find_holder(const attempt_key& key,
     if (auto who = node ? client_of(node->name()) : std::nullopt)
       holder = std::string{*who};
     if (node && is_private_client(node->name()) && row->owner() != caller)
-      holder
-        = error{ec::forbidden, "task " + to_string(key.task)
-                                 + " is in a private queue of somebody else"};
+      holder = error{ec::forbidden, "task " + to_string(key.task)
+                                      + " is in another user's private queue"};
   });
   if (!read)
     return read.error();

@@ -54,8 +54,8 @@ std::string job_scheduler_state::explain_queued(const table_view& view,
   if (auto full = queue.full_pool(reader, id.product, task_class))
     return describe_full(*full);
   if (queue.awaits_store(id.product) && reader.has_outputs(id))
-    return "the store of files has no room for the outputs of earlier tasks; "
-           "see 'coppice files'";
+    return "the file store has no space for the outputs of earlier tasks; see "
+           "'coppice files'";
   auto known = pools_clear_to.find(id.product);
   if (id.binding > 1 && queue.has_pools(task_class)
       && (known == pools_clear_to.end() || known->second < id.binding))

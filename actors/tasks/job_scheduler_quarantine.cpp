@@ -163,7 +163,7 @@ job_scheduler_state::explain_withheld(uint32_t task_class) const {
                           std::back_inserter(names));
     if (!names.empty())
       out.push_back("nodes that could run it are " + why + ": "
-                    + joined(names, ", ") + "; 'coppice nodes' says why");
+                    + joined(names, ", ") + "; 'coppice nodes' shows why");
   };
   say(quarantined, "quarantined");
   say(drained, "drained, or being regenerated");

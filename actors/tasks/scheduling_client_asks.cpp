@@ -149,8 +149,8 @@ void scheduling_client_state::repeat(const std::vector<attempt_key>& keys,
   for (auto& key : keys) {
     book.heard(key, self->clock().now());
     if (!add_lease(again, key))
-      log::warn("{} cannot tell client {} about its lease {} again",
-                options.group, options.client, to_lease_id(key));
+      log::warn("{} cannot resend to client {} its lease {}", options.group,
+                options.client, to_lease_id(key));
   }
   promise.deliver(std::move(again.reply));
 }

@@ -50,8 +50,8 @@ result<> task_tracker_state::init(task_tracker_options xs,
       watch(key, x.worker);
     }
     if (book.size() > 0)
-      log::info("{} takes over {} leases from its last leader", options.group,
-                book.size());
+      log::info("{} takes over {} leases from the previous leader",
+                options.group, book.size());
   });
 }
 

@@ -140,7 +140,7 @@ caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {
   command.set_by(owner_named_by(x.by()));
   *command.mutable_access()->mutable_id() = to_ref(query.id);
   command.mutable_access()->set_what(describe_access(query.request.attach()));
-  log::info("{} lets {} into task {}: {}", options.group, x.by(),
+  log::info("{} gives {} access to task {}: {}", options.group, x.by(),
             to_string(query.id), command.access().what());
   auto promise = self->make_response_promise<proto::Reply>();
   propose(std::move(command),

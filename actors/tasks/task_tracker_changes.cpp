@@ -82,8 +82,8 @@ void task_tracker_state::on_changed(const task_id& id,
   // committed.
   auto is_stopping = follow_change(id);
   if (reply.has_change() && is_stopping)
-    reply.mutable_change()->add_notes(
-      "an attempt is being stopped already; retry the task if that ends it");
+    reply.mutable_change()->add_notes("an attempt is already being stopped; if "
+                                      "the task ends as a result, retry it");
   if (reply.has_change() && first.what.now())
     reply.mutable_change()->add_notes(
       changed.restarts() == 0 ? "nothing needs a restart"

@@ -84,7 +84,8 @@ std::vector<std::string> explain_run(const table_view& view,
   auto& run = spec->flow();
   if (x.queued() && !run.trigger().empty()
       && run.overlap() != proto::OVERLAP_ALLOW)
-    out.push_back("its trigger " + run.trigger() + " has one run at a time");
+    out.push_back("its trigger " + run.trigger()
+                  + " allows only one run at a time");
   if (run.flow().runs() > 0)
     out.push_back("its flow has runs = " + std::to_string(run.flow().runs()));
   return out;

@@ -31,8 +31,9 @@ void task_tracker_state::add_offers(const proto::Hello& x,
       *missing.add_items() = judge_missing(key, book.find(key));
   });
   if (!read)
-    log::error("{} cannot read the tasks for which node {} has work: {}",
-               options.group, x.node(), to_string(read.error()));
+    log::error(
+      "{} cannot read the tasks for which node {} has local progress: {}",
+      options.group, x.node(), to_string(read.error()));
   judge(std::move(missing));
 }
 

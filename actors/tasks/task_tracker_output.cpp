@@ -76,7 +76,9 @@ task_tracker_state::read_folder(proto::FolderRequest& x) {
   *query.mutable_folder() = std::move(x);
   return ask_node(node, query, "folder", [node](auto reply) {
     return reply.has_log()
-             ? refusal(ec::not_found, "node " + node + " keeps no folders")
+             ? refusal(ec::not_found, "node " + node
+                                        + " runs an older version, which "
+                                          "cannot return an attempt's folder")
              : reply;
   });
 }
@@ -97,8 +99,9 @@ void task_tracker_state::ask_node(
   auto w = workers.find(node);
   if (w == workers.end()
       && self->clock().now() < leads_since + worker_reconnect_time) {
-    promise.deliver(refusal(
-      ec::not_leader, "node " + node + " has not found the new leader yet"));
+    promise.deliver(
+      refusal(ec::not_leader,
+              "node " + node + " has not connected to the new leader yet"));
     return;
   }
   if (w == workers.end() || !w->second.connected) {

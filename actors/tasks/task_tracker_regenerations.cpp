@@ -64,7 +64,7 @@ result<> task_tracker_state::may_regenerate(const table_view& view,
   if (!held)
     return refuse(get_task(view, key.task).value_or(proto::TaskRow{}).has_job()
                     ? "name one of its pieces or jobs"
-                    : "it does not run");
+                    : "it is not running");
   if (!resumes(spec.exec()) && !get_checkpoint(view, key.task))
     return refuse("it has neither --resume nor a checkpoint, so it would start "
                   "from scratch");
@@ -75,7 +75,8 @@ result<> task_tracker_state::may_regenerate(const table_view& view,
                   + held->checkpoint_refused);
   auto* w = find_worker(held->worker.node, held->worker.incarnation);
   if (w && w->format < resume_format)
-    return refuse(held->worker.node + " is no worker that can do that");
+    return refuse(held->worker.node
+                  + " runs an older version, which cannot regenerate tasks");
   return ok();
 }
 

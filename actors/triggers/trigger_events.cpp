@@ -189,7 +189,7 @@ trigger_scheduler_state::check_backlogs(const std::string& event) const {
     return ok();
   return error{ec::overloaded, "too many events are waiting for the trigger "
                                  + full.value()
-                                 + "; 'coppice status' says why"};
+                                 + "; 'coppice status' shows why"};
 }
 
 void trigger_scheduler_state::watch_start() {

@@ -75,7 +75,7 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
   }
   if (x.trouble().empty() && service_of(trigger).empty()
       && workers_for(trigger, workers).empty())
-    x.set_trouble("has no node: no worker has its labels");
+    x.set_trouble("has no node to run on: no worker has the required labels");
   auto delay = delay_of(trigger);
   auto times = schedule_of(view, trigger, node);
   if (!times && x.trouble().empty())

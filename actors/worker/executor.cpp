@@ -181,8 +181,8 @@ executor(observed_pointer<executor_impl, executor_state> self,
     st->begin_step();
     return std::to_string(st->runner->attempts().size()) + " attempts, "
            + std::to_string(st->runner->offer(st->step).free) + " slots free; "
-           + (st->session->is_connected() ? "it has a manager"
-                                          : "it looks for a manager");
+           + (st->session->is_connected() ? "connected to a manager"
+                                          : "searching for a manager");
   };
   self->stake = [st] {
     auto n = st->runner->attempts().size();

@@ -95,8 +95,9 @@ void executor_state::perform(worker_actions::confirm_checkpoint& x) {
 
 void executor_state::perform(worker_actions::renumber_run& x) {
   if (auto linked = link_takeover(paths, x.from, x.to); !linked)
-    log::warn("{} cannot pass on the folder and the log of {}: {}", label(),
-              to_string(x.from), linked.error().message);
+    log::warn("{} cannot hand over the folder and the log of {} to the next "
+              "attempt: {}",
+              label(), to_string(x.from), linked.error().message);
   if (auto entry = controls.extract(x.from)) {
     entry.key() = x.to;
     entry.mapped()->renumber(x.to.attempt);
@@ -110,7 +111,8 @@ void executor_state::perform(worker_actions::sync_folders& x) {
     for (auto& place : paths.places_of(key))
       folders.push_back(place);
   if (auto synced = sync_recorded_folders(folders); !synced)
-    log::warn("{} cannot sync the work that the store does not have: {}",
+    log::warn("{} cannot flush to disk the task files that are not in the file "
+              "store yet: {}",
               label(), synced.error().message);
 }
 

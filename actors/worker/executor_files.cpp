@@ -199,12 +199,12 @@ proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
   if (!fs::exists(folder, err))
     folder = kept->path_of(x.key);
   if (!fs::exists(folder, err))
-    return refusal(ec::not_found,
-                   "the node has no folder of attempt "
-                     + std::to_string(x.key.attempt)
-                     + ": it has written nothing but outputs, has succeeded "
-                       "more than a day ago, or is beyond worker.folders_keep "
-                       "or worker.folders_max");
+    return refusal(
+      ec::not_found,
+      "the node has no folder of attempt " + std::to_string(x.key.attempt)
+        + ": the attempt wrote only its declared outputs, or succeeded more "
+          "than a day ago, or its folder was removed because of "
+          "worker.folders_keep or worker.folders_max");
   auto found = read_folder(folder, x.what);
   if (!found)
     return refusal(found.error());

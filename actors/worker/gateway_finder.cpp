@@ -50,8 +50,9 @@ void gateway_finder_state::write_authorities() {
   if (text == std::exchange(written, text))
     return;
   if (auto done = replace_file(options.ca_file, text); !done)
-    return log::warn("{} cannot give commands the cluster's CA: {}", name,
-                     done.error().message);
+    return log::warn(
+      "{} cannot write the cluster's CA certificate for commands to use: {}",
+      name, done.error().message);
   ::chmod(options.ca_file.c_str(), 0644);
   options.contact->with([&](auto& to) { to.ca_file = options.ca_file; });
 }

@@ -42,8 +42,8 @@ void leave_last_words(const fs::path& data_dir, const last_words& xs) {
   if (out)
     fs::rename(temporary, file, err);
   if (!out || err)
-    log::warn("executor cannot save the ends of {} attempts in {}, to report "
-              "them after its next start",
+    log::warn("executor cannot save the outcomes of {} attempts in {}, to "
+              "report them after its next start",
               xs.size(), file.string());
 }
 
@@ -52,7 +52,7 @@ last_words read_last_words(const fs::path& data_dir) {
   proto::Hello words;
   std::ifstream in{file, std::ios::binary};
   if (in && !words.ParseFromIstream(&in)) {
-    log::warn("executor cannot read the ends of earlier attempts in {}",
+    log::warn("executor cannot read the outcomes of earlier attempts in {}",
               file.string());
     words.Clear();
   }

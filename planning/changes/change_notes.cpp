@@ -51,19 +51,20 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
   auto is_running = x.row.state() == proto::LEASED && !job.flow()
                     && (!x.row.has_job() || job.leased() > 0);
   if (is_running && !later.empty() && !request.now())
-    out.push_back(
-      "from the next attempt on: " + later
-      + (x.spec.has_exec() ? "; --now saves and restarts what runs" : ""));
+    out.push_back("from the next attempt on: " + later
+                  + (x.spec.has_exec()
+                       ? "; --now saves and restarts the running attempts"
+                       : ""));
   if (is_running && !request.now()
       && changes_option(request.change(), "output"))
-    out.emplace_back("an attempt that runs stores the old outputs; for a day "
-                     "after its success, "
-                     "'coppice get' with --attempt=last finds other files");
+    out.emplace_back(
+      "the running attempt still stores the old outputs; for a day after it "
+      "succeeds, 'coppice get' with --attempt=last can fetch its other files");
   if (changes_option(request.change(), "command")
       && !changes_option(request.change(), "script")
       && !after.exec().script().empty())
-    out.emplace_back("the words after -- are arguments of its script; --script "
-                     "'' removes that");
+    out.emplace_back("the words after -- are passed as arguments to the task's "
+                     "script; --script '' removes the script");
   if (is_running && request.now() && !x.row.has_job() && !resumes(x.spec.exec())
       && !get_checkpoint(view, x.id))
     out.emplace_back("it has neither --resume nor a checkpoint so far, so a "

@@ -52,16 +52,17 @@ std::string why_not_allowed(const table_view& view,
            + to_string(x.id) + " --attempt=last' may still find other files";
   if (has("keep") && row.parent() != 0)
     return "is kept as long as "
-           + to_string(outermost_of(view, job_of(x.id, row))) + "; change that";
+           + to_string(outermost_of(view, job_of(x.id, row)))
+           + "; change that task instead";
   if (has("name") && row.in_run())
-    return "has its name from its flow";
+    return "gets its name from its flow, so it cannot be renamed";
   if (has("max_failed") && is_piece(row))
     return "is a piece; max_failed belongs to its job";
   auto is_retried = request.retry() && row.parent() == 0 && !x.spec.has_flow();
   if (has("start") && row.state() != proto::WAITING && !is_retried)
-    return "does not wait, so its start cannot be changed";
+    return "is not waiting, so its start time cannot be changed";
   if (request.now() && !x.spec.has_exec())
-    return "is no command, so --now cannot restart it";
+    return "is not a command, so --now cannot restart it";
   if (request.now() && has("resume") && !has("input")
       && row.state() == proto::LEASED && !resumes(x.spec.exec()))
     return "runs without --resume, so a restart would lose its files; fetch "
@@ -261,8 +262,8 @@ private:
     part_bytes_ += after.value().ByteSizeLong();
     if (part_bytes_ > std::max(max_part_bytes, terms_.max_payload))
       return error{ec::invalid_argument,
-                   "too many of its parts have options of their own; change "
-                   "them one by one"};
+                   "too many of its jobs or pieces have individual options; "
+                   "change them one by one"};
     set_spec(x.value(), after.value(), add_item(x.value()));
     return add_parts(x.value(), change);
   }
@@ -310,9 +311,10 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
   // A script and a command with --resume cannot read each other's checkpoints.
   if (resumes(task.spec.exec()) != resumes(after.value().exec()) && !x.fresh()
       && get_checkpoint(view, task.id))
-    return error{ec::conflict,
-                 "resume: the task could not use its checkpoint; to drop that, "
-                 "use 'coppice retry --fresh'"};
+    return error{
+      ec::conflict,
+      "resume: after this change, the task could not use its checkpoint; to "
+      "discard the checkpoint, use 'coppice retry --fresh'"};
   command.set_based_on(get_change_count(view));
   command.set_restarts(x.now());
   command.set_retries(x.retry());

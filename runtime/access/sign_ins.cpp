@@ -60,10 +60,11 @@ describe_surviving_tokens(const std::vector<proto::TokenRow>& tokens,
   for (auto& x : tokens)
     if (x.holder().empty() && (x.name() == name || x.by() == name))
       names += (names.empty() ? "" : ", ") + x.name();
-  return names.empty() ? ""
-                       : "these tokens have that name or were created by it, "
-                         "and stay valid until 'coppice token revoke': "
-                           + names;
+  return names.empty()
+           ? ""
+           : "these tokens have the same name or were created by that user, "
+             "and stay valid until 'coppice token revoke': "
+               + names;
 }
 
 } // namespace coppice

@@ -94,9 +94,9 @@ error bad_name(const cron_field& field, std::string_view text) {
   auto why = allowed(field) + ", not " + in_quotes(text);
   if (text == "H" || text.starts_with("H(")
       || text.find('~') != std::string_view::npos)
-    return bad_value(in_quotes(text) + " leaves the " + std::string{field.name}
-                     + " to chance; write a fixed one and set 'jitter' to"
-                       " spread the load");
+    return bad_value(
+      in_quotes(text) + " leaves the " + std::string{field.name}
+      + " to chance; write a fixed value, and set 'jitter' to spread the load");
   if (text == "?")
     return bad_value(why + "; for any value, write *");
   if (auto colon = text.find(':'); colon != std::string_view::npos)

@@ -117,17 +117,17 @@ void explain_pieces(const proto::Task& x, std::vector<std::string>& out) {
   else if (pieces.running() == 0)
     out.push_back("none of them runs at the moment: 'coppice tasks --of "
                   + x.id() + " --state waiting' lists the next " + parts
-                  + ", and 'coppice"
-                    " explain' says why one of them waits");
+                  + ", and 'coppice explain' shows why one of them waits");
 }
 
 void explain_queued_run(const proto::Task& x, std::vector<std::string>& out) {
-  out.emplace_back("it has not begun, and its timeout stands still");
+  out.emplace_back("it has not begun, and its timeout is not running yet");
   if (x.cancel_requested())
     out.emplace_back("it is being cancelled: none of its jobs will run");
   else if (x.paused())
-    out.push_back("it is paused, and other runs pass it: 'coppice resume "
-                  + x.id() + "' continues it");
+    out.push_back(
+      "it is paused, and later runs can start before it: 'coppice resume "
+      + x.id() + "' continues it");
   else
     out.emplace_back(others_go_on);
 }
@@ -146,11 +146,11 @@ void explain_live(const proto::Task& x, int64_t now_ms,
     explain_progress(x.progress(), now_ms, out);
   } else {
     out.push_back(attempt + " was given to node " + x.node() + ' ' + since
-                  + "; the node has not said that it started");
+                  + "; the node has not confirmed that it started");
   }
   if (x.paused())
     out.push_back(
-      "it is paused: this attempt continues, but no other one follows");
+      "it is paused: this attempt continues, but no new attempt will start");
   if (x.cancel_requested())
     out.push_back("it is being cancelled: its node was asked to stop it");
 }

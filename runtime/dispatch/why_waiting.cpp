@@ -38,11 +38,11 @@ std::string describe_too_large(const why_waiting& x) {
            + std::to_string(x.most);
   auto out = "it needs " + to_string(x.size) + "; no node is large enough: ";
   if (!x.lacking)
-    return out + "none has all of that";
+    return out + "no single node has all of these resources";
   auto option = x.lacking == resource::ram ? "worker.ram" : "worker.gpus";
   if (x.most == 0)
-    return out + "none that takes such tasks has " + option;
-  return out + "the most that one has is " + describe_amount(*x.lacking, x.most)
+    return out + "no worker that accepts such tasks has " + option;
+  return out + "the largest has " + describe_amount(*x.lacking, x.most)
          + ", on " + x.largest_on + " (" + option + ")";
 }
 
@@ -50,9 +50,10 @@ std::string describe_no_capacity(const why_waiting& x) {
   auto out = "it needs " + to_string(x.size) + "; ";
   if (x.is_behind && !x.reserved_on.empty())
     return out + x.reserved_on
-           + " keeps room for it, after a task that has waited longer";
+           + " is reserving resources for it, after a task that has waited "
+             "longer";
   if (x.is_behind)
-    out += "the free room is kept for a task that has waited longer";
+    out += "the free resources are reserved for a task that has waited longer";
   else if (!x.lacking)
     out += "no worker has all of that free at once";
   else if (x.most == 0 && x.lacking == resource::gpus)
@@ -62,7 +63,7 @@ std::string describe_no_capacity(const why_waiting& x) {
            + ", on " + x.largest_on;
   return x.reserved_on.empty()
            ? out
-           : out + "; " + x.reserved_on + " keeps room for it";
+           : out + "; " + x.reserved_on + " is reserving resources for it";
 }
 
 /// Pairs of a node's name and its total or free resources.
@@ -105,7 +106,7 @@ std::string to_string(const why_waiting& x) {
         return *text;
       if (x.rule.starts_with(node_label_prefix)
           && x.rule.find(',') == std::string::npos)
-        return "it is for the node " + x.rule.substr(node_label_prefix.size())
+        return "it must run on node " + x.rule.substr(node_label_prefix.size())
                + ", which is not connected, takes no tasks, or does not run "
                + kind;
       if (x.rule.find(other_node_prefix) != std::string::npos)

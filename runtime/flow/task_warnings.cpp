@@ -122,7 +122,7 @@ void add_word_warnings(const proto::ExecPayload& x, const name_test& is_known,
       x.script().empty() && is_name(first.substr(0, first.find('=')), 64, "_")
       && first.find('=') != first.npos)
     out.push_back("command: " + in_quotes(first)
-                  + " is taken for the program; set variables in 'env'");
+                  + " is treated as the program name; set variables in 'env'");
 }
 
 } // namespace
@@ -188,13 +188,13 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
     out.emplace_back("script: some lines end in CRLF, but not the first, so "
                      "their carriage returns stay");
   if (auto found = find_placeholder(x.script(), counts))
-    out.push_back("script: nothing is filled into a script, so "
+    out.push_back("script: placeholders are not replaced in a script, so "
                   + in_quotes(found->source) + " stays as it is; "
                   + advice_for(*found));
   if (auto found = find_placeholder(x.stdin(), counts))
-    out.push_back("stdin: nothing is filled into the standard input, so "
-                  + in_quotes(found->source)
-                  + " stays as it is; pass the value in 'env'");
+    out.push_back(
+      "stdin: placeholders are not replaced in the standard input, so "
+      + in_quotes(found->source) + " stays as it is; pass the value in 'env'");
   return out;
 }
 

@@ -103,7 +103,8 @@ std::vector<std::string> disk_watch::troubles(time_point now) const {
                   + format_duration(slow_write_time));
   for (auto& [group, x] : parts_)
     for (auto& name : x.lagging)
-      out.push_back("manager " + name + " lags behind it in " + group);
+      out.push_back("manager " + name + " lags behind this manager in "
+                    + group);
   return out;
 }
 

@@ -78,14 +78,14 @@ milliseconds patience_for(milliseconds work_at_risk, silent_node_status node,
 std::string explain_patience(const std::string& node, milliseconds silent,
                              milliseconds with_room, milliseconds at_most) {
   auto text = "node " + node + " has been silent for " + in_seconds(silent)
-              + "; unless it returns, the attempt is given up in "
+              + "; unless it returns, the attempt is declared lost in "
               + in_seconds(at_most);
   if (with_room >= at_most)
     return text;
   if (with_room.count() <= 0)
-    return text + ", or as soon as another worker has room for it";
+    return text + ", or as soon as another worker has capacity for it";
   return text + ", or in " + in_seconds(with_room)
-         + " if another worker has room for it";
+         + " if another worker has capacity for it";
 }
 
 } // namespace coppice

@@ -36,7 +36,8 @@ std::vector<std::string> stray_watch::troubles(time_point now) {
                     ? " and " + std::to_string(nodes.size() - 1) + " more"
                     : "";
     out.push_back("node " + *nodes.begin() + others
-                  + " can reach it, but not the leading manager " + leader);
+                  + " can reach this manager, but not the leading manager "
+                  + leader);
   }
   return out;
 }

@@ -62,8 +62,8 @@ result<> check_finish(const proto::FinishLease& x) {
       && x.outcome() != proto::CANCELLED)
     return invalid("the outcome must be SUCCEEDED, FAILED or CANCELLED");
   if (x.result().size() > max_result_bytes)
-    return invalid(
-      "a result has at most 16 KiB; store more elsewhere, and say where");
+    return invalid("a result can have at most 16 KiB; store larger data "
+                   "elsewhere, and report its location");
   return ok();
 }
 
@@ -89,7 +89,8 @@ result<> check_kind_defaults(const proto::LeaseTasksRequest& x) {
   for (auto& kind : x.defaults()) {
     auto what = "the defaults of " + in_quotes(kind.name()) + ": ";
     if (open.erase(kind.name()) == 0)
-      return invalid(what + "they are given twice, or 'kinds' lacks it");
+      return invalid(
+        what + "they are given twice, or the kind is not listed in 'kinds'");
     if (built_in.find(kind.name()) || kind.name() == kind_of_runs().name())
       return invalid(what + "this kind is built in; choose another name");
     if (kind.exclusive())

@@ -48,7 +48,7 @@ public:
         return std::optional<In>{};
       if (!bytes || !parse_message(x, *bytes.value())
           || (is_outer && !follow(x.pacing(), now)))
-        return error{ec::protocol_violation, "a frame makes no sense"};
+        return error{ec::protocol_violation, "received an invalid frame"};
       if (x.number() != 0 || !x.has_pacing())
         return std::optional{std::move(x)};
     }

@@ -124,7 +124,8 @@ result<std::string> secret_store::read(const std::string& name) {
     return read;
   auto& text = read.value();
   if (text.find('\0') != std::string::npos)
-    return refuse("has a zero byte, which no variable can; is it UTF-16?");
+    return refuse("contains a NUL byte, which an environment variable cannot "
+                  "hold; is it UTF-16?");
   // Editors add these.
   if (text.starts_with("\xEF\xBB\xBF"))
     text.erase(0, 3);

@@ -64,10 +64,9 @@ void last_run_finder::on_triggers(const proto::TriggersReply& x,
   if (is_for_nodes(trigger_in(row)) || (!is_trigger_ && !node_.empty()))
     return request_runs(true);
   if (!node_.empty())
-    return end_search(ec::invalid_argument,
-                      "the cluster starts " + name_
-                        + ", not its nodes; leave the node out",
-                      out);
+    return end_search(
+      ec::invalid_argument,
+      "the cluster starts " + name_ + ", not its nodes; omit the node", out);
   // The runs of a flow include those that users started.
   request_runs(row.has_trigger());
 }
@@ -103,12 +102,13 @@ std::optional<std::string> last_run_finder::on_runs(const proto::ListReply& x,
   auto where = node_.empty() ? "" : " on node " + node_;
   auto run = std::ranges::find_if(x.tasks(), may_have_output);
   if (run != x.tasks().end()) {
-    out.items.push_back(
-      {output_item::kind::remark,
-       "run " + run->id() + " of " + name_ + where + ' '
-         + state_verb(run->state()) + ' ' + state_name(run->state())
-         + (fired_on_several_nodes_ ? "; --node shows that of another node"
-                                    : "")});
+    out.items.push_back({output_item::kind::remark,
+                         "run " + run->id() + " of " + name_ + where + ' '
+                           + state_verb(run->state()) + ' '
+                           + state_name(run->state())
+                           + (fired_on_several_nodes_
+                                ? "; use --node to see the run of another node"
+                                : "")});
     return run->id();
   }
   if (!x.next().empty() && request_.list().trigger().empty()) {

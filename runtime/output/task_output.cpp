@@ -149,7 +149,9 @@ void task_output::on_output(const proto::LogReply& x, output_step& out) {
 
 void task_output::seek(const proto::LogReply& x, output_step& out) {
   if (x.size() == 0 && !x.data().empty())
-    remark("is shown in full: its node is too old for a tail", out);
+    remark("is shown in full: its node runs an older version, which cannot "
+           "show only the last lines",
+           out);
   auto start = tail_->on_reply(x);
   if (!start)
     return;

@@ -30,18 +30,18 @@ void explain_cap(const fair_share_info& x, proto::ExplainReply& out) {
   auto for_good = exceeded_cap(x.limits, {}, x.size);
   auto what = for_good ? for_good : exceeded_cap(x.limits, x.held, x.size);
   if (x.yields_to_larger_task && !out.stuck())
-    out.set_lines(0, "the room below the caps of product " + x.product
-                       + " is kept for a larger task");
+    out.set_lines(0, "the remaining capacity under the caps of product "
+                       + x.product + " is reserved for a larger task");
   if (!what || out.stuck())
     return;
   out.set_stuck(for_good.has_value());
   out.set_lines(
-    0,
-    "product " + x.product + " may hold at most "
-      + describe_amount(*what, cap_of(x.limits, *what).value_or(0))
-      + (for_good ? ", and it books " + describe_amount(*what, x.size[*what])
-                      + "; 'coppice product set' changes that"
-                  : ": it starts when other tasks of the product have ended"));
+    0, "product " + x.product + " may hold at most "
+         + describe_amount(*what, cap_of(x.limits, *what).value_or(0))
+         + (for_good
+              ? ", and this task needs " + describe_amount(*what, x.size[*what])
+                  + "; 'coppice product set' changes that"
+              : ": it starts when other tasks of the product have ended"));
 }
 
 } // namespace
@@ -62,7 +62,7 @@ void explain_share(const fair_share_info& x, int64_t now_ms,
   };
   if (auto dry_ms = std::min(x.waited_ms, x.unchanged_ms);
       x.held.slots == 0 && dry_ms >= long_wait_ms)
-    note("product " + x.product + " has tasks that wait, and none that runs",
+    note("product " + x.product + " has waiting tasks, but none is running",
          now_ms - dry_ms);
   if (x.is_growing)
     note("the backlog of product " + x.product

@@ -116,10 +116,10 @@ std::vector<std::string> labels_for(const proto::Environment& x) {
 std::string describe_missing_tool(std::string_view label) {
   drop_prefix(label, tool_label_prefix);
   if (label == "sh")
-    return "no connected worker knows --setup; upgrade one";
+    return "no connected worker supports --setup; upgrade one";
   if (label == short_names_tool)
-    return "no connected worker has apptainer and knows images without a host; "
-           "install or upgrade one";
+    return "no connected worker has apptainer and supports image names without "
+           "a registry host; install or upgrade one";
   return "no connected worker has "
          + std::string{label == "conda"    ? "micromamba, mamba or conda"
                        : label == "python" ? "uv, or python3 with python3-venv,"
@@ -227,8 +227,8 @@ doubt_containers(const google::protobuf::RepeatedPtrField<std::string>& words,
                            "podman container run"})
     if (text.find(call + ' ') != text.npos)
       return "what " + in_quotes(call)
-             + " starts is beyond Coppice: it runs on after a cancel, and ram "
-               "does not limit it; use the option 'image'";
+             + " starts is outside Coppice's control: it keeps running after a "
+               "cancel, and ram does not limit it; use the option 'image'";
   return {};
 }
 

@@ -205,7 +205,7 @@ void look_at_revisions(const proto::ServiceRow& x, concerns& out) {
   auto revision = "revision " + std::to_string(x.revision());
   if (x.has_failed())
     add(proto::Concern::WARNING, x.failed().at_ms(),
-        " is back at " + revision + ", because revision "
+        " was rolled back to " + revision + ", because revision "
           + std::to_string(x.failed().revision())
           + " failed: " + x.failed().why(),
         "logs");
@@ -288,7 +288,8 @@ void look_at_work(const cluster_look& x, concerns& out) {
       if (auto reason = x.reasons.find(id); reason != x.reasons.end())
         out.add(proto::Concern::WARNING, 0,
                 "task " + id + " " + name
-                  + " is waiting, and perhaps others: " + reason->second,
+                  + " is waiting, and other tasks may be too: "
+                  + reason->second,
                 "coppice explain " + id, "/v1/tasks/" + id);
   }
 }

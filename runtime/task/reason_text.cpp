@@ -14,7 +14,7 @@ const char* describe(proto::Reason x) noexcept {
     case proto::ATTEMPT_FAILED:
       return "the attempt failed";
     case proto::FINAL_ERROR:
-      return "the retry policy calls this error final";
+      return "the retry policy does not retry this error";
     case proto::ATTEMPTS_EXHAUSTED:
       return "the retry policy allows no further attempt";
     case proto::NODE_GONE:
@@ -42,7 +42,7 @@ const char* describe(proto::Reason x) noexcept {
     case proto::OPTIONS_CHANGED:
       return "it was restarted with other options";
     case proto::PREEMPTED:
-      return "it moved aside";
+      return "it was preempted";
     case proto::TASK_REGENERATED:
       return "it was regenerated";
     case proto::PIECES_FAILED:

@@ -43,7 +43,7 @@ std::string circle_warning(const std::set<std::string>& triggers) {
     names += " and " + std::to_string(count - max_named_triggers) + " more";
   return (count == 1 ? "the trigger " + names + " starts itself"
                      : "the triggers " + names + " start each other")
-         + " for ever; end the circle with 'when'";
+         + " in an endless loop; break the loop with 'when'";
 }
 
 } // namespace

@@ -27,7 +27,7 @@ public:
     auto& [trigger, text] = x;
     auto is_listed
       = causes_.size() < max_listed_causes || causes_.contains(text);
-    auto& all = causes_[is_listed ? text : "has other trouble"];
+    auto& all = causes_[is_listed ? text : "has other problems"];
     if (all.count == 0)
       all = {trigger, {}, 0, since};
     all.count += std::exchange(all.last, trigger) != trigger ? 1 : 0;

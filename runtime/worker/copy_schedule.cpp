@@ -43,7 +43,7 @@ std::string copy_schedule::describe_overdue(time_point now) const {
     return {};
   auto is_slow = now > due_at_ + period_ + std::chrono::seconds{1};
   auto why = failure_               ? failure_->message
-             : has_copy_ || is_slow ? "a copy is taking that long"
+             : has_copy_ || is_slow ? "the current copy has not finished yet"
                                     : "the command has written none of them";
   return "has had no copy of its --resume files for over "
          + format_duration(max_age) + ": " + clean_utf8(why, 1'024);

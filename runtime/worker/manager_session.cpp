@@ -173,14 +173,16 @@ void manager_session::quit_if_done(worker_step& step) {
   if (!is_reported && !has_waited && step.now < shutdown_->deadline)
     return;
   if (auto n = runner_.attempts().size(); !is_idle)
-    step.write_log(log::level::warn, "ends although {} attempts still run", n);
+    step.write_log(log::level::warn,
+                   "exits although {} attempts are still running", n);
   else if (n > 0)
-    step.write_log(log::level::info,
-                   "leaves {} commands to the next incarnation", n);
+    step.write_log(
+      log::level::info,
+      "leaves {} commands running for the restarted node to take over", n);
   if (auto n = runner_.table().finished() + options_.saved_ends.size(); n > 0)
     step.write_log(log::level::info,
-                   "will report the end of {} attempts after its next start: "
-                   "no manager has acknowledged them yet",
+                   "will report the outcome of {} attempts after its next "
+                   "start: no manager has acknowledged them yet",
                    n);
   saved_count_ = 0;
   save_ends(step);

@@ -103,8 +103,8 @@ std::string describe_missing(const closed_tables& in,
   for (auto& id : tasks_using_trees(in, ids))
     tasks += ' ' + to_string(id);
   return render_bytes(bytes) + " of stored files are missing or damaged; "
-         + (tasks.empty() ? "no task has them"
-                          : "these tasks have them:" + tasks);
+         + (tasks.empty() ? "no task uses them"
+                          : "these tasks use them:" + tasks);
 }
 
 } // namespace coppice

@@ -164,8 +164,8 @@ message_joiner::join(proto::PeerMessage x) {
     return whole_message{std::move(x)};
   auto& chunk = x.chunk();
   if (open_.size() >= max_senders && open_.count(x.from()) == 0)
-    return nonsense(x,
-                    "a part of a message, while too many others do the same");
+    return nonsense(x, "a part of a message, while too many other senders have "
+                       "incomplete messages");
   auto& open = open_[x.from()];
   if (chunk.index() == 0)
     open = {chunk.number(), 0, {}};

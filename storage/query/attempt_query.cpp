@@ -93,8 +93,8 @@ locate_attempt(const table_view& view, const task_id& id, uint32_t attempt) {
                    + (row->job().flow()
                         ? " is a run of a flow: each of its jobs"
                         : " is a distributed job: each of its pieces")
-                   + " has an output of its own; 'coppice tasks --of "
-                   + to_string(id) + "' lists them"};
+                   + " has its own output; 'coppice tasks --of " + to_string(id)
+                   + "' lists them"};
   auto number = attempt == 0 ? row->attempt() : attempt;
   if (number == 0)
     return error{ec::not_found,

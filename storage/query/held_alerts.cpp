@@ -52,7 +52,7 @@ void warn_of_held_alerts(const table_view& view, const group_time& now,
     x.set_weight(proto::Concern::WARNING);
     x.set_since_ms(held->second + now.date_ms - now.state_ms);
     x.set_text("the alert " + spec->flow().trigger()
-               + " has not gone out: it waits for room");
+               + " has not been sent: its task is waiting for free resources");
     x.set_hint("coppice explain " + to_string(held->first));
     x.set_about("/v1/tasks/" + to_string(held->first));
   }

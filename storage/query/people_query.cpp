@@ -82,8 +82,9 @@ void add_member_concerns(const table_view& view, proto::CredentialsReply& out) {
   if (!shared.empty())
     add(proto::Concern::NOTICE,
         shared
-          + " has no worker.user, or an older version: it gets no work of "
-            "members, and the commands of operators may be admins there");
+          + " has no worker.user, or runs an older version: it gets no work of "
+            "members, and commands that operators run there may gain admin "
+            "rights");
 }
 
 std::vector<proto::Request> requests_to_stop(const table_view& view,

@@ -227,7 +227,7 @@ std::string describe_node_rule(const table_view& view, const task_id& id,
   auto last = get_attempt(view, id, row.attempt()).value_or(proto::Attempt{});
   last.clear_node();
   return "it has failed only on " + node
-         + ", so it saves its last try for another node, for at most "
+         + ", so it keeps its last try for another node, for at most "
          + format_duration(std::chrono::ceil<std::chrono::minutes>(
            std::max(left, std::chrono::milliseconds(1))))
          + "; the last error: "

@@ -147,7 +147,8 @@ std::string explain_node_wait(const table_view& view, const proto::Task& x) {
   if (!node)
     return {};
   return "it waits for node " + node->name()
-         + ", which has work that the store does not have; 'coppice drain "
+         + ", which has progress that is not in the file store yet; 'coppice "
+           "drain "
          + node->name() + "' ends the wait";
 }
 

@@ -140,7 +140,7 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
   auto broken = deploy("broken", keys);
   CAF_CHECK_EQUAL(broken.code, 1);
   CAF_CHECK(broken.err.find("a module is missing") != std::string::npos);
-  CAF_CHECK(prints({"status"}, "service web is back at revision 1"));
+  CAF_CHECK(prints({"status"}, "service web was rolled back to revision 1"));
   CAF_CHECK_EQUAL(deploy("v2", keys).code, 0);
   CAF_CHECK(get().body.starts_with("v2"));
   CAF_CHECK_EQUAL(wait_for("rollback"), 0);

@@ -212,7 +212,7 @@ CAF_TEST(a second node of the same name is refused while the first lives) {
     {{"node.roles", "worker"}, {"worker.managers", manager->address()}}};
   second.start();
   CAF_CHECK(eventually([&] {
-    return contains(manager->log(), "each node needs a node.id of its own");
+    return contains(manager->log(), "each node needs a unique node.id");
   }));
   CAF_CHECK_EQUAL(look("w1").incarnation(), before.incarnation());
   // The first one keeps its work, and gets more.

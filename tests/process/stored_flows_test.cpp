@@ -135,7 +135,7 @@ struct fixture : stored_data {
     start();
     check_tasks(formats / "12/tasks.json", 1);
     CAF_CHECK(eventually([&] {
-      return prints({"status"}, "service back is back at revision 2");
+      return prints({"status"}, "service back was rolled back to revision 2");
     }));
     CAF_CHECK(prints({"status"}, "service off is stopped"));
     CAF_CHECK(

@@ -69,10 +69,10 @@ caf::result<proto::Reply> attach_host_state::on_request(proto::Request& x) {
     return refusal(ec::conflict, "the service " + what.service()
                                    + " does not run on node " + what.node());
   if (found->pid == 0 || (what.port() == 0 && found->port == 0))
-    return refusal(ec::invalid_argument,
-                   "the service " + what.service() + " has no port of its own");
-  log::info("{} lets {} into service {}: {}", name, x.by(), what.service(),
-            describe_access(what));
+    return refusal(ec::invalid_argument, "the service " + what.service()
+                                           + " does not listen on a port");
+  log::info("{} gives {} access to service {}: {}", name, x.by(),
+            what.service(), describe_access(what));
   if (what.port() == 0)
     what.set_port(found->port);
   request.target = {found->launch, found->pid};
@@ -175,8 +175,9 @@ result<> attach_host_state::open(session_request& x) {
   if (std::ranges::count_if(
         sessions, [](auto& y) { return !y.second.frames->is_closed(); })
       >= max_open_sessions)
-    return error{ec::conflict,
-                 "the node has 64 sessions of exec and forward already"};
+    return error{
+      ec::conflict,
+      "the node has reached its limit of 64 exec and forward sessions"};
   attach_session out{.target = x.target.launch_id,
                      .attempt = what.attempt(),
                      .is_for_port = what.has_port()};

@@ -136,7 +136,7 @@ void serve_port(frame_mailbox& frames, uint16_t port,
       auto socket
         = pump.size() < max_connections
             ? connect_to_own_port(processes(), port)
-            : error{ec::overloaded, "there are 100 connections already"};
+            : error{ec::overloaded, "the limit of 100 connections is reached"};
       notify(socket ? "" : socket.error().message);
       if (socket)
         pump.add_socket(x.channel(), std::move(socket.value()));

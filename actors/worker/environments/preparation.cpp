@@ -394,7 +394,8 @@ result<std::filesystem::path> preparation::run(const file_access& how) {
     full.is_current = is_setup_current;
   full.wait = [&how, is_first = true]() mutable {
     if (std::exchange(is_first, false))
-      how.on_stage("waiting for its environment, which another attempt builds");
+      how.on_stage(
+        "waiting for its environment, which another attempt is building");
     return !how.is_cancelled();
   };
   return shelf->obtain(full);

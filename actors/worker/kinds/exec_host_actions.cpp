@@ -73,8 +73,8 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   for (std::string variable : device_variables)
     if (x.start.devices && x.start.spec->exec().env().count(variable) > 0)
       note_in_log(x, variable
-                       + " is ignored on a node that hands out its GPUs; "
-                         "ask for them with --gpus");
+                       + " is ignored on a node that allocates its GPUs to "
+                         "tasks; request GPUs with --gpus");
   if (auto asked = to_milliseconds(x.start.spec->timeouts().stop());
       asked > options.commands.stop_budget)
     note_in_log(x,
@@ -121,7 +121,7 @@ void exec_host_state::perform(exec_attempt& x,
                               command_actions::write_request&) {
   auto written = write_small_file(request_file_of(x), "");
   if (!written)
-    note_in_log(x, "it cannot be asked for a checkpoint: "
+    note_in_log(x, "cannot request a checkpoint from the command: "
                      + written.error().message);
 }
 

@@ -280,7 +280,7 @@ attempt_context exec_host_state::context_of(const exec_attempt& x) const {
 void exec_host_state::update_transfer_warning(const exec_attempt& x) {
   auto text = x.blocked_reason.empty()
                 ? x.steps.describe_overdue(self->clock().now())
-                : "is held up " + x.blocked_reason;
+                : "is blocked while " + x.blocked_reason;
   options.troubles->with([&](auto& all) {
     if (text.empty())
       all.erase(x.start.launch_id);

@@ -72,9 +72,8 @@ result<session_target> session_target_for(const exec_attempt& x,
     return out;
   auto start = complete_start(x.start, request.exec());
   if (start.spec->exec().has_runs_in() && start.environment.empty())
-    return error{
-      ec::conflict,
-      "an older version has started it, and has not recorded its environment"};
+    return error{ec::conflict, "the command was started by an older version of "
+                               "Coppice, which did not record its environment"};
   auto side = x.rights ? prepare_side_command(start, settings,
                                               {x.rights.value(), x.token},
                                               request.attach().exec())
@@ -90,7 +89,8 @@ result<session_target> session_target_for(const exec_attempt& x,
 caf::result<proto::Reply> exec_host_state::on_inspect(inspect_command& x) {
   auto& request = x.request;
   if (request.has_attach() && !options.sessions)
-    return refusal(ec::conflict, "its node has no sessions");
+    return refusal(ec::conflict,
+                   "its node does not support exec and forward sessions");
   if (request.has_attach() && !opens_session(request.attach()))
     return self->delegate(
       options.sessions, session_request{std::move(*request.mutable_attach())});
@@ -101,7 +101,7 @@ caf::result<proto::Reply> exec_host_state::on_inspect(inspect_command& x) {
     return refusal(
       ec::conflict,
       "the command of task " + request.id()
-        + " is not running; 'coppice explain' says what the task does");
+        + " is not running; 'coppice explain' shows what the task is doing");
   if (!request.has_attach()) {
     proto::Reply out;
     *out.mutable_series() = found->usage.series();

@@ -116,7 +116,7 @@ result<> place_stored(const file_access& how, const attempt_context& at,
     remove_folder(resumes(from.spec->exec()) ? at.working_folder
                                              : at.folder / checkpoint_entry);
     out.notes.push_back((i + 1 < heads.size()
-                           ? "it starts from the checkpoint before its last: "
+                           ? "it resumes from its second-to-last checkpoint: "
                            : "it starts without its checkpoint: ")
                         + done.error().message);
   }

@@ -41,8 +41,9 @@ std::string why_manager_not_ready(const std::string& other,
 std::string why_no_permit(const proto::VitalsRequest& x,
                           const regeneration_scene& scene, int64_t now_ms) {
   if (scene.managers.size() < 3)
-    return "that needs three managers; 'coppice restore' makes a new cluster "
-           "from a backup, or from the data folder of a sound manager";
+    return "regenerating a replica needs at least three managers; 'coppice "
+           "restore' creates a new cluster from a backup, or from the data "
+           "folder of an undamaged manager";
   if (!x.obstacle().empty())
     return x.obstacle();
   constexpr auto day = std::chrono::milliseconds{std::chrono::days{1}};
@@ -51,7 +52,8 @@ std::string why_no_permit(const proto::VitalsRequest& x,
            && now_ms - y.ended_ms() < day.count();
   };
   if (std::ranges::count_if(scene.all, is_recent) >= max_permits_per_day)
-    return "that has happened " + std::to_string(max_permits_per_day)
+    return "this manager was already regenerated because of damage "
+           + std::to_string(max_permits_per_day)
            + " times within a day; replace its disk";
   for (auto& other : scene.managers)
     if (auto why = other.name == x.node()
@@ -103,8 +105,9 @@ void damage_permit::refuse_all(const regeneration_scene& scene) {
   refusals_.clear();
   for (auto* x : scene.said)
     if (!x->damage().empty())
-      refusals_[x->node()] = "the upgrade of the cluster is not complete; stop "
-                             "it, and start it with an empty data folder";
+      refusals_[x->node()]
+        = "the upgrade of the cluster is not complete; stop this manager, and "
+          "start it with an empty data folder";
 }
 
 std::string damage_permit::refusal(const std::string& node) const {

@@ -103,7 +103,7 @@ find_targets(const std::string& target, const std::vector<node_entry>& nodes,
   if (out.empty())
     return error{ec::not_found,
                  "no such instance of service " + service->spec().name()
-                   + " runs on a node now; 'coppice service show' says why"};
+                   + " runs on a node now; 'coppice service show' shows why"};
   return out;
 }
 

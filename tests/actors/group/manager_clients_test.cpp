@@ -273,7 +273,7 @@ CAF_TEST(explain tells what runs from what was given away) {
   auto given = explain(id).explain();
   CAF_CHECK_EQUAL(given.task().state(), proto::LEASED);
   CAF_REQUIRE_EQUAL(given.lines_size(), 1);
-  CAF_CHECK(given.lines(0).find("has not said") != std::string::npos);
+  CAF_CHECK(given.lines(0).find("has not confirmed") != std::string::npos);
   auto out = news(worker);
   auto& attempt = *out.add_attempts();
   *attempt.mutable_ref() = worker->got[0].ref();

@@ -106,9 +106,9 @@ CAF_TEST(a node on which tasks fail fast gets no more and people see why) {
   why.mutable_explain()->set_id(id);
   auto explained = ask(why);
   CAF_REQUIRE(explained.explain().lines_size() > 1);
-  CAF_CHECK_EQUAL(explained.explain().lines(1),
-                  "nodes that could run it are quarantined: n1; 'coppice "
-                  "nodes' says why");
+  CAF_CHECK_EQUAL(
+    explained.explain().lines(1),
+    "nodes that could run it are quarantined: n1; 'coppice nodes' shows why");
   pull(workers[1], 1);
   CAF_CHECK_EQUAL(workers[1]->got.size(), 1u);
 }

@@ -90,8 +90,9 @@ CAF_TEST(a command that nobody else can run is waited for and its end counts) {
   pass(15'500ms);
   auto line = last_explain_line();
   CAF_CHECK_EQUAL(
-    line, "node n1 has been silent for 16s; unless it returns, the attempt is "
-          "given up in 5s, or as soon as another worker has room for it");
+    line,
+    "node n1 has been silent for 16s; unless it returns, the attempt is "
+    "declared lost in 5s, or as soon as another worker has capacity for it");
   reconnect_first();
   CAF_CHECK(first->welcome.obsolete().empty());
   report(first, ending(first->got.at(0), proto::SUCCEEDED));

@@ -111,10 +111,10 @@ CAF_TEST(probable mistakes get a warning with their line) {
   check_job("command = \"bash -ec 'touch {{bank-day}}'\"",
             "f:5: jobs.a.command: the shell reads the value of '{{bank-day}}'");
   check_job("script = 'echo {{date}}'",
-            "f:5: jobs.a.script: nothing is filled into a script, so "
+            "f:5: jobs.a.script: placeholders are not replaced in a script, so "
             "'{{date}}' stays as it is; write \"$COPPICE_DATE\"");
   check_job("command = 'x'\nstdin = '{{date}}'",
-            "f:6: jobs.a.stdin: nothing is filled");
+            "f:6: jobs.a.stdin: placeholders are not replaced");
   check_job("command = 'x'\ntimeout = '30d'",
             "f:6: jobs.a.timeout: the whole run times out earlier, after 7d");
   check_job("command = 'x'\nbody = 'y'", "f:6: jobs.a.body: has no effect");
@@ -161,7 +161,7 @@ CAF_TEST(what is read differently than it looks gets a warning) {
   check_job("command = 'x'\nenv = { A = '{{event.a[0]}}' }",
             "f:6: jobs.a.env: the braces around 'event.a' stay");
   check_job("command = 'A=1 x'",
-            "f:5: jobs.a.command: 'A=1' is taken for the program");
+            "f:5: jobs.a.command: 'A=1' is treated as the program name");
   check_job("command = 'x'\nwhen = '{{bank-day}} == a or b'",
             "f:6: jobs.a.when: '{{bank-day}} == a or b' compares with all of");
   check_job("command = 'x'\n[jobs.b]\nafter = 'a'\ncommand = 'x'\nwhen = "

@@ -94,7 +94,7 @@ def slow():
         for _ in range(6):
             trial.submit()
         trial.says("its disk is slow")
-        assert not any("the disk of this one is bad" in x.log() for x in trial.nodes)
+        assert not any("disk is slow or failing" in x.log() for x in trial.nodes)
 
 
 def read_only():

@@ -218,7 +218,7 @@ def check_store_away(trial):
         return
     trial.s3.set_away(True)
     task = trial.shell("echo once; echo late >o", "--output=o", "--node=w1", "--stall-timeout=1s", "--attempts=1")
-    eventually(lambda: "is held up storing its outputs: S3" in trial.run("status").stdout, "the trouble")
+    eventually(lambda: "is blocked while storing its outputs: S3" in trial.run("status").stdout, "the trouble")
     os.kill(int(next(x for x in trial.rows("nodes") if x["name"] == "w1")["pid"]), signal.SIGKILL)
     trial.s3.set_away(False)
     trial.ask("watch", task)

@@ -209,7 +209,7 @@ def full(args):
         with urllib.request.urlopen(f"http://{http}/metrics", timeout=30) as page:
             assert b"coppice_files_limit_bytes 4194304" in page.read()
         held = [make_output(trial, "250K") for _ in range(13)]
-        eventually(lambda: "has no room for the outputs" in trial.ask("explain", held[-1]), "a queue", pause=0.2)
+        eventually(lambda: "has no space for the outputs" in trial.ask("explain", held[-1]), "a queue", pause=0.2)
         shell(trial, "true", "--wait")
         assert trial.run("files", held[0], "--remove").returncode == 4
         trial.ask("product", "set", "lab", "--max-files=8M")

@@ -273,7 +273,7 @@ def pairs():
         leader = x.leaders()["shard-0"]
         x.net.part("v", [leader])
         x.await_status("which gateway g cannot reach")
-        x.await_status(f"node v can reach it, but not the leading manager {leader}")
+        x.await_status(f"node v can reach this manager, but not the leading manager {leader}")
         x.net.part("v", [leader], is_cut=False)
         x.ask("release", "v")
         eventually(lambda: x.run("status", "--check").returncode == 0, "a service on v", pause=0.3)

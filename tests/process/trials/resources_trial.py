@@ -123,7 +123,7 @@ def check_bookings(trial):
     second = trial.submit_gated("second", "--product=b", "--ram=600M")
     trial.await_explanation(second, "it needs 600 MiB; the most that is free is 424 MiB, on n")
     assert trial.ask("run", "--follow", "--gpus=1", "--", "printenv", "CUDA_VISIBLE_DEVICES") == "7"
-    eventually(lambda: "a cluster of its own" in trial.node.log(), "the node knows the trigger")
+    eventually(lambda: "a private one-node cluster" in trial.node.log(), "the node knows the trigger")
     trial.ask("trigger", "fire", "p/own")
     eventually(lambda: (x := trial.resources()).get("promisedRamBytes") == str(600 * MIB)
                and x.get("promisedGpus") == 1 and "usedRamBytes" in x, "the figures of the node")

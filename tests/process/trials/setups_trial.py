@@ -64,7 +64,7 @@ def failures(*place):
         (x.folder / "pyproject.toml").write_text("[project]")
         x.ask("change", later := x.ask("run", "--in=1h", "--", "true").strip(), "--setup", x.folder / "uv.lock")
         assert "pyproject.toml" in x.ask("task", "--json", later)
-        assert "beyond Coppice" in x.run("run", "--in=1h", "--", "podman", "run", "x").stderr
+        assert "outside Coppice's control" in x.run("run", "--in=1h", "--", "podman", "run", "x").stderr
 
 
 def wheel(*place):

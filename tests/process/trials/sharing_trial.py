@@ -159,10 +159,10 @@ def alert():
         restart(trial.nodes[0])
         trial.ask("run", "--product=ops", "--patience=30s", "--", "sleep", 600)
         trial.ask("flow", "start", "etl/night")
-        trial.says("the alert ops/alert has not gone out")
+        trial.says("the alert ops/alert has not been sent")
         assert trial.run("status", "--check").returncode == 1
         trial.ask("product", "set", "ops", "--max-slots=none")
-        eventually(lambda: "has not gone out" not in trial.ask("status"), "the alert", pause=0.2)
+        eventually(lambda: "has not been sent" not in trial.ask("status"), "the alert", pause=0.2)
         return "status names one that a cap holds up"
 
 

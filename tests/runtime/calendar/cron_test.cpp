@@ -201,10 +201,10 @@ CAF_TEST(what copying left behind is told) {
 }
 
 CAF_TEST(what means different things is refused) {
-  refused("H/15 * * * *", "'H' leaves the minute to chance; write a fixed one"
-                          " and set 'jitter' to spread the load");
-  refused("0~59 * * * *", "'0~59' leaves the minute to chance; write a fixed"
-                          " one and set 'jitter' to spread the load");
+  refused("H/15 * * * *", "'H' leaves the minute to chance; write a fixed "
+                          "value, and set 'jitter' to spread the load");
+  refused("0~59 * * * *", "'0~59' leaves the minute to chance; write a fixed "
+                          "value, and set 'jitter' to spread the load");
   refused("59 59 23 31 12 * 2035", "a schedule cannot name a year, such as"
                                    " '2035'; for one point in time use 'at'");
   refused("0 0 12 ? * 2-6", "the day of the week 2 is MON in Quartz and TUE in"

@@ -62,7 +62,7 @@ CAF_TEST(a task for one node waits for it) {
   auto picks = aut.pick_all(queue, 10);
   CAF_REQUIRE(picks.size() == 1);
   CAF_CHECK(picks[0].worker.node == "b");
-  CAF_CHECK(to_string(aut.explain(3)).starts_with("it is for the node c,"));
+  CAF_CHECK(to_string(aut.explain(3)).starts_with("it must run on node c,"));
   aut.offer({"c", 7}, exec, {}, slot_offer{5});
   picks = aut.pick_all(queue, 10);
   CAF_REQUIRE(picks.size() == 1);

@@ -62,9 +62,8 @@ CAF_TEST(an attempt that has not started says who has it) {
   x.set_attempt(1);
   x.set_node("n1");
   x.mutable_progress()->set_changed_ms(1); // From a checkpoint.
-  CAF_CHECK_EQUAL(only_line(x),
-                  "attempt 1 was given to node n1 1m30s ago; the node has not "
-                  "said that it started");
+  CAF_CHECK_EQUAL(only_line(x), "attempt 1 was given to node n1 1m30s ago; the "
+                                "node has not confirmed that it started");
 }
 
 CAF_TEST(an attempt that runs says where and how far it is) {
@@ -103,8 +102,8 @@ CAF_TEST(an ended task says why) {
   x.set_reason(proto::FINAL_ERROR);
   x.mutable_error()->set_message("no such file");
   CAF_CHECK_EQUAL(only_line(x),
-                  std::string{"it has ended: the retry policy calls this "
-                              "error final: no such file"});
+                  std::string{"it has ended: the retry policy does not retry "
+                              "this error: no such file"});
 }
 
 CAF_TEST(each reason has a text of its own) {

@@ -228,10 +228,9 @@ CAF_TEST(it says what is lacking and where the most is) {
             == "it needs 8 GiB; the most that is free is 3 GiB, on w2");
   CAF_CHECK(wait_explanation({2, 8'192, 1}, {8, 9'000})
             == "it needs 2 slots, 8 GiB and 1 GPU; no GPU is free");
-  CAF_CHECK(
-    wait_explanation({1, 32'768}, {})
-    == "it needs 32 GiB; no node is large enough: the most that one has "
-       "is 16 GiB, on w2 (worker.ram)");
+  CAF_CHECK(wait_explanation({1, 32'768}, {})
+            == "it needs 32 GiB; no node is large enough: the largest has 16 "
+               "GiB, on w2 (worker.ram)");
 }
 
 CAF_TEST(sizes are rounded up by less than one percent) {

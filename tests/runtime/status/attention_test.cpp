@@ -175,8 +175,8 @@ CAF_TEST(a task that no node can run is named with its reason) {
   x.reasons["1.1.3"] = "no worker has gpu=yes";
   auto all = attention(x);
   CAF_REQUIRE_EQUAL(all.size(), 1u);
-  CAF_CHECK_EQUAL(all[0].text(), "task 1.1.3 of p (exec) is waiting, and "
-                                 "perhaps others: no worker has gpu=yes");
+  CAF_CHECK_EQUAL(all[0].text(), "task 1.1.3 of p (exec) is waiting, and other "
+                                 "tasks may be too: no worker has gpu=yes");
   CAF_CHECK_EQUAL(all[0].hint(), "coppice explain 1.1.3");
 }
 
@@ -193,8 +193,8 @@ CAF_TEST(a service that answers may still need attention) {
   service.mutable_places(0)->clear_warning();
   service.mutable_failed()->set_revision(2);
   service.mutable_failed()->set_why("exit code 1");
-  CAF_CHECK_EQUAL(first(x), "service web is back at revision 1, because "
-                            "revision 2 failed: exit code 1");
+  CAF_CHECK_EQUAL(first(x), "service web was rolled back to revision 1, "
+                            "because revision 2 failed: exit code 1");
   service.set_stopped(true);
   CAF_CHECK_EQUAL(first(x), "service web is stopped");
 }

@@ -75,7 +75,8 @@ CAF_TEST(all others must be there and vote) {
   CAF_CHECK_EQUAL(aut.refusal("a"), "manager c is not healthy");
   managers.pop_back();
   CAF_CHECK_EQUAL(review_checked(), "");
-  CAF_CHECK(aut.refusal("a").starts_with("that needs three managers"));
+  CAF_CHECK(aut.refusal("a").starts_with(
+    "regenerating a replica needs at least three managers"));
 }
 
 CAF_TEST(a manager without room keeps its data) {
