@@ -133,7 +133,7 @@ node_port::make_dialler(std::chrono::milliseconds patience) const {
     if (!config_.fleet().empty()
         && why == revocation_message(keys_->get()->own.holder()))
       return give_up(why);
-    tls::on_dial_error("cannot connect to " + address + ": " + why);
+    tls::complain("cannot connect to " + address + ": " + why);
   };
   return net::spawn_middleman(sys_, patience, {keys_, on_dial_error});
 }
@@ -148,7 +148,7 @@ std::string node_port::address_for_commands() const {
 }
 
 void node_port::give_up(const std::string& why) const {
-  tls::on_dial_error("this node leaves its fleet: " + why);
+  tls::complain("this node leaves its fleet: " + why);
   stop_();
 }
 
