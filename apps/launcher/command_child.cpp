@@ -19,6 +19,8 @@
 
 #include <cerrno>
 #include <cstdint>
+#include <cstdlib>
+#include <cstring>
 #include <utility>
 
 // Sanitizers keep per-thread state that the child must not share.
@@ -161,12 +163,19 @@ void exec_words::assign(std::vector<std::string> xs) {
 
 pid_t create_child(child_setup& x) {
 #ifdef COPPICE_CHILD_SHARES_MEMORY
-  auto shared
-    = clone(run_child, x.stack.data() + x.stack.size(), CLONE_VM | SIGCHLD, &x);
-  // Emulators and sandboxes may reject these clone flags; then fall back to
-  // fork.
-  if (shared >= 0 || errno == EAGAIN || errno == ENOMEM)
-    return shared;
+  // Valgrind aborts the program for these flags, instead of refusing them.
+  static const auto is_in_valgrind = [] {
+    auto* preloaded = std::getenv("LD_PRELOAD");
+    return preloaded && std::strstr(preloaded, "vgpreload_core");
+  }();
+  if (!is_in_valgrind) {
+    auto shared = clone(run_child, x.stack.data() + x.stack.size(),
+                        CLONE_VM | SIGCHLD, &x);
+    // Emulators and sandboxes may reject these clone flags; then fall back to
+    // fork.
+    if (shared >= 0 || errno == EAGAIN || errno == ENOMEM)
+      return shared;
+  }
 #endif
   auto pid = fork();
   if (pid == 0)

@@ -19,12 +19,13 @@ class Measure(NamedTuple):
     is_rate: bool = False
     #: Which of the work's figures it is.
     place: int = 0
-    #: The same work with one product, or without files.
+    #: The same work with one product, one manager, or no files.
     plain: str = ""
 
 
 MEASURES = [
     Measure("batches", "batches of 100, tasks/s", True),
+    Measure("secure", "the same, 3 managers and TLS", True, plain="batches"),
     Measure("products", "the same, 2,000 products", True, plain="batches"),
     Measure("backlog", "a backlog drains, tasks/s", True),
     Measure("backlogs", "a backlog of 2,000 products", True, plain="backlog"),
@@ -65,7 +66,7 @@ class Row(NamedTuple):
 
 def rows_of(results: Results) -> Iterator[Row]:
     for x in (x for x in MEASURES if x.work in results):
-        plain = "bare commands" if x.plain == "commands" else "one product"
+        plain = {"commands": "bare commands"}.get(x.plain, "one manager" if x.work == "secure" else "one product")
         systems = results[x.work] | ({plain: results[x.plain][OURS]} if x.plain in results else {})
         for name, rounds in systems.items():
             ratios = [ours[x.place] / theirs[x.place] for ours, theirs in zip(systems[OURS], rounds) if name != OURS]
@@ -80,11 +81,15 @@ def spread(xs: list[float]) -> str:
     return f"{number(statistics.median(xs))} ({number(min(xs))} to {number(max(xs))})" if xs else ""
 
 
-def table(rows: list[Row]) -> str:
-    cells = [["work", "system", "median (range)", "Coppice ÷ it"], ["---"] * 4,
-             *(["" if x.ratios else x.measure.title, x.system, spread(x.figures), spread(x.ratios)] for x in rows)]
+def markdown_table(head: list[str], rows: list[list[str]]) -> str:
+    cells = [head, ["---"] * len(head), *rows]
     widths = [max(map(len, column)) for column in zip(*cells)]
     return "\n".join(f"| {' | '.join(x.ljust(n) for x, n in zip(line, widths))} |" for line in cells)
+
+
+def table(rows: list[Row]) -> str:
+    return markdown_table(["work", "system", "median (range)", "Coppice ÷ it"], [
+        ["" if x.ratios else x.measure.title, x.system, spread(x.figures), spread(x.ratios)] for x in rows])
 
 
 def plot(rows: list[Row], file: pathlib.Path) -> None:
