@@ -4,7 +4,8 @@
 // Runs one kind of work on a new cluster, and prints its figures, for
 // bench/compare.
 //
-//   coppice_work COUNT --work NAME [--products N] [--binary PROGRAM]
+//   coppice_work COUNT --work NAME [--products N] [--shape 1|3|3t]
+//                [--binary PROGRAM]
 
 #include "bench/support/bench_cluster.hpp"
 #include "bench/support/chains.hpp"
@@ -120,14 +121,15 @@ int main(int argc, char** argv) {
                            {{"count", "1"},
                             {"work", "batches"},
                             {"products", "1"},
+                            {"shape", "1"},
                             {"binary", COPPICE_BINARY}});
     std::map<std::string, figures (*)(const order&)> kinds{
       {"batches", batches}, {"backlog", backlog}, {"requests", requests},
       {"start", start},     {"chain", chain},     {"failover", failover}};
     use_disk(std::filesystem::current_path());
-    order x{std::stoi(xs["count"]),
-            std::stoi(xs["products"]),
-            {.binary = xs["binary"]}};
+    order x{std::stoi(xs["count"]), std::stoi(xs["products"]),
+            parse_shape(xs["shape"])};
+    x.cluster.binary = xs["binary"];
     for (auto figure : kinds.at(xs["work"])(x))
       std::printf("%f\n", figure);
     return 0;

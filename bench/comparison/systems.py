@@ -58,8 +58,9 @@ def version_of(program: object) -> Callable[[], str]:
 
 
 def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System:
-    def driven(work: str, count: int, products: int = 1) -> Callable[[], list[float]]:
-        return lambda: setup.drive("coppice_work", work, count, "--products", setup.count(products), "--binary", binary)
+    def driven(work: str, count: int, products: int = 1, shape: str = "1") -> Callable[[], list[float]]:
+        return lambda: setup.drive("coppice_work", work, count, "--products", setup.count(products), "--shape", shape,
+                                   "--binary", binary)
 
     @contextlib.contextmanager
     def node(http: int = 0, port: int = 0) -> Iterator[tuple[int, Callable[..., float]]]:
@@ -99,6 +100,7 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
 
     return System(name, version_of(binary), terms, {
         "batches": driven("batches", TASKS), "products": driven("batches", TASKS, 2_000),
+        "secure": driven("batches", TASKS, shape="3t"),
         "backlog": driven("backlog", TASKS), "backlogs": driven("backlog", TASKS, 2_000),
         "requests": driven("requests", 2_000), "start": driven("start", STARTS), "chain": driven("chain", 3),
         "commands": commands("--", "/bin/true"),
