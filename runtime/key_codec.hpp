@@ -5,6 +5,7 @@
 
 #include <boost/endian/conversion.hpp>
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -13,18 +14,34 @@
 
 namespace coppice {
 
-/// Appends numbers big-endian, so that keys sort numerically.
+/// A key with a fixed size, which needs no allocation.
+template <size_t Size>
+struct fixed_key {
+  std::array<char, Size> bytes;
+
+  operator std::string_view() const noexcept {
+    return {bytes.data(), Size};
+  }
+};
+
+/// Encodes numbers big-endian, so that keys sort numerically.
 template <class... Ts>
-void append_big_endian(std::string& out, Ts... xs) {
-  char bytes[(sizeof(Ts) + ...)];
-  auto* to = bytes;
+auto big_endian_key(Ts... xs) noexcept {
+  fixed_key<(sizeof(Ts) + ...)> out;
+  auto* to = out.bytes.data();
   auto write = [&](auto x) {
     x = boost::endian::native_to_big(x);
     std::memcpy(to, &x, sizeof(x));
     to += sizeof(x);
   };
   (write(xs), ...);
-  out.append(bytes, sizeof(bytes));
+  return out;
+}
+
+/// Appends numbers in the encoding of `big_endian_key`.
+template <class... Ts>
+void append_big_endian(std::string& out, Ts... xs) {
+  out += big_endian_key(xs...);
 }
 
 /// Reads a number that `append_big_endian` wrote.

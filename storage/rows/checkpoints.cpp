@@ -13,21 +13,14 @@ namespace {
 
 constexpr size_t chunk_key_size = task_key_size + 12;
 
-std::string chunk_key(const task_id& id, const checkpoint_name& name,
-                      uint32_t chunk) {
-  std::string out;
-  out.reserve(chunk_key_size);
-  append_key(out, id);
-  append_big_endian(out, name.attempt);
-  append_big_endian(out, name.version);
-  append_big_endian(out, chunk);
-  return out;
+auto chunk_key(const task_id& id, const checkpoint_name& name, uint32_t chunk) {
+  return task_key(id, name.attempt, name.version, chunk);
 }
 
 /// Calls *f* with the key and the checkpoint of each chunk, oldest first.
 template <class F>
 void for_each_chunk(const table_view& view, const task_id& id, F f) {
-  auto prefix = to_bytes(id);
+  auto prefix = task_key(id);
   // Most tasks have no chunks, and one lookup shows that without a new cursor.
   if (!view.first_within(table::checkpoint_chunk, prefix, prefix))
     return;
@@ -50,12 +43,12 @@ void for_each_chunk(const table_view& view, const task_id& id, F f) {
 std::optional<proto::CheckpointHead> get_checkpoint(const table_view& view,
                                                     const task_id& id) {
   return get_message<proto::CheckpointHead>(view, table::checkpoint,
-                                            to_bytes(id));
+                                            task_key(id));
 }
 
 void put_checkpoint(table_view& view, const task_id& id,
                     const proto::CheckpointHead& x) {
-  put_message(view, table::checkpoint, to_bytes(id), x);
+  put_message(view, table::checkpoint, task_key(id), x);
   change_task_files(view, id, [&](auto& row) {
     row.set_checkpoint(x.tree());
     row.set_checkpoint_before(x.before().tree());
@@ -63,7 +56,7 @@ void put_checkpoint(table_view& view, const task_id& id,
 }
 
 void erase_checkpoint(table_view& view, const task_id& id) {
-  view.erase(table::checkpoint, to_bytes(id));
+  view.erase(table::checkpoint, task_key(id));
   change_task_files(view, id, [](auto& row) {
     row.clear_checkpoint();
     row.clear_next_checkpoint();

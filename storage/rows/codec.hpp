@@ -65,6 +65,12 @@ std::string to_bytes(T x) {
   return out;
 }
 
+/// Returns the key of a task's row, followed by the numbers *xs*.
+template <class... Ts>
+auto task_key(const task_id& id, Ts... xs) noexcept {
+  return big_endian_key(id.product, id.binding, id.sequence, xs...);
+}
+
 inline std::string to_bytes(const task_id& x) {
   std::string out;
   out.reserve(task_key_size);

@@ -12,10 +12,9 @@ using namespace row_codec;
 
 namespace {
 
-std::string list_key(task_list where, const task_id& id) {
-  auto out = to_bytes(static_cast<uint8_t>(where));
-  append_key(out, id);
-  return out;
+auto list_key(task_list where, const task_id& id) {
+  return big_endian_key(static_cast<uint8_t>(where), id.product, id.binding,
+                        id.sequence);
 }
 
 std::string pool_key(uint32_t product, std::string_view name) {
@@ -71,13 +70,17 @@ void erase_listed(table_view& view, task_list where, const task_id& id) {
     view.erase(table::task_list, key);
 }
 
+void erase_known_listed(table_view& view, task_list where, const task_id& id) {
+  view.erase(table::task_list, list_key(where, id));
+}
+
 std::vector<task_id> get_listed(const table_view& view, task_list where,
                                 const task_id& after, const task_id& last,
                                 size_t limit) {
   std::vector<task_id> out;
-  auto end = list_key(where, last);
+  const std::string end{list_key(where, last)};
   table_cursor cursor{view, table::task_list};
-  for (auto row = cursor.seek(list_key(where, after) + '\0');
+  for (auto row = cursor.seek(std::string{list_key(where, after)} + '\0');
        row && row->first <= end && out.size() < limit; row = cursor.next()) {
     if (row->first.size() != end.size()) {
       fail_row(view, table::task_list, row->first);

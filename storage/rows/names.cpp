@@ -184,7 +184,7 @@ std::optional<task_id> find_key(const table_view& view, uint32_t product,
 
 void put_key(table_view& view, uint32_t product, std::string_view key,
              const task_id& id) {
-  view.put(table::key, idempotency_row_key(product, key), to_bytes(id));
+  view.put(table::key, idempotency_row_key(product, key), task_key(id));
 }
 
 void put_key(table_view& view, uint32_t product, std::string_view key,

@@ -23,19 +23,17 @@ uint8_t invert(int32_t priority) {
 }
 
 std::string queue_prefix(const queue_name& x) {
-  std::string out;
-  out.reserve(queue_key_size);
-  append_big_endian(out, x.product);
-  append_big_endian(out, x.task_class);
-  return out;
+  return std::string{big_endian_key(x.product, x.task_class)};
 }
 
-std::string queue_key(const queued_task& x) {
-  auto out = queue_prefix({x.id.product, x.task_class});
-  append_big_endian(out, invert(x.priority));
-  append_big_endian(out, x.id.binding);
-  append_big_endian(out, x.id.sequence);
-  return out;
+auto queue_key(const queued_task& x) {
+  return big_endian_key(x.id.product, x.task_class, invert(x.priority),
+                        x.id.binding, x.id.sequence);
+}
+
+/// Returns the first possible key after that of *x*.
+std::string key_after(const queued_task& x) {
+  return std::string{queue_key(x)} + '\0';
 }
 
 std::optional<queued_task> decode_queued(const table_view& view,
@@ -71,10 +69,8 @@ std::optional<due_task> decode_due(const table_view& view,
                   task_id_from_key(row.first.substr(8))};
 }
 
-std::string live_key(const live_attempt& x) {
-  auto out = to_bytes(x.node);
-  append_key(out, x.id);
-  return out;
+auto live_key(const live_attempt& x) {
+  return big_endian_key(x.node, x.id.product, x.id.binding, x.id.sequence);
 }
 
 std::vector<live_attempt> live_rows(const table_view& view,
@@ -101,7 +97,7 @@ std::vector<live_attempt> live_rows(const table_view& view,
 
 void put_queued(table_view& view, const queued_task& x) {
   // Most rows of a queue are erased before their overlay is flushed.
-  view.insert_new(table::queue, queue_key(x), to_bytes(x.attempt));
+  view.insert_new(table::queue, queue_key(x), big_endian_key(x.attempt));
 }
 
 void erase_queued(table_view& view, const queued_task& x) {
@@ -121,7 +117,7 @@ std::optional<queued_task> first_queued(const table_view& view,
 
 std::optional<queued_task> next_queued(const table_view& view,
                                        const queued_task& x) {
-  auto after = queue_key(x) + '\0';
+  auto after = key_after(x);
   auto prefix = std::string_view{after}.substr(0, queue_name_size);
   auto row = view.first_within(table::queue, prefix, after);
   return row ? decode_queued(view, *row) : std::nullopt;
@@ -133,8 +129,7 @@ std::vector<queued_task> get_queued(const table_view& view,
   std::vector<queued_task> out;
   auto prefix = queue_prefix(name);
   table_cursor cursor{view, table::queue};
-  auto row
-    = cursor.seek_within(prefix, after ? queue_key(*after) + '\0' : prefix);
+  auto row = cursor.seek_within(prefix, after ? key_after(*after) : prefix);
   for (; out.size() < limit && row; row = cursor.next_within(prefix)) {
     auto x = decode_queued(view, *row);
     if (!x)
@@ -201,7 +196,7 @@ std::vector<due_task> get_due(const table_view& view, int64_t now_ms,
 // -- leases -------------------------------------------------------------------
 
 void put_live(table_view& view, const live_attempt& x) {
-  view.insert_new(table::live, live_key(x), to_bytes(x.attempt));
+  view.insert_new(table::live, live_key(x), big_endian_key(x.attempt));
 }
 
 void erase_live(table_view& view, const live_attempt& x) {

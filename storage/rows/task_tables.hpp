@@ -282,6 +282,9 @@ void insert_listed(table_view& view, task_list where, const task_id& id);
 
 void erase_listed(table_view& view, task_list where, const task_id& id);
 
+/// Like `erase_listed`, but cheaper for a task that is probably in the list.
+void erase_known_listed(table_view& view, task_list where, const task_id& id);
+
 /// Returns the tasks in a list after *after* and up to *last*, at most *limit*.
 std::vector<task_id> get_listed(const table_view& view, task_list where,
                                 const task_id& after, const task_id& last,

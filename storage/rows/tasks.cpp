@@ -27,14 +27,6 @@ uint64_t raised(uint64_t last, uint64_t base) {
   return base > last ? base : last + sequence_step;
 }
 
-std::string attempt_row_key(const task_id& id, uint32_t number) {
-  std::string out;
-  out.reserve(task_key_size + sizeof(number));
-  append_key(out, id);
-  append_big_endian(out, number);
-  return out;
-}
-
 } // namespace
 
 // -- time ---------------------------------------------------------------------
@@ -74,20 +66,20 @@ void put_format(table_view& view, uint32_t x) {
 
 std::optional<proto::TaskRow> get_task(const table_view& view,
                                        const task_id& id) {
-  return get_message<proto::TaskRow>(view, table::task, to_bytes(id));
+  return get_message<proto::TaskRow>(view, table::task, task_key(id));
 }
 
 void put_task(table_view& view, const task_id& id, const proto::TaskRow& x) {
-  put_message(view, table::task, to_bytes(id), x);
+  put_message(view, table::task, task_key(id), x);
 }
 
 std::optional<std::string_view> get_spec(const table_view& view,
                                          const task_id& id) {
-  return view.get(table::spec, to_bytes(id));
+  return view.get(table::spec, task_key(id));
 }
 
 void put_spec(table_view& view, const task_id& id, std::string_view encoded) {
-  view.put(table::spec, to_bytes(id), encoded);
+  view.put(table::spec, task_key(id), encoded);
 }
 
 void for_each_task(
@@ -122,10 +114,10 @@ void erase_task(table_view& view, const task_id& id) {
        {task_list::failed_pieces, task_list::unsuccessful, task_list::all_runs})
     erase_listed(view, list, id);
   erase_failed(view, id);
-  if (view.get(table::task_files, to_bytes(id)))
-    view.erase(table::task_files, to_bytes(id));
-  view.erase(table::spec, to_bytes(id));
-  view.erase(table::task, to_bytes(id));
+  if (view.get(table::task_files, task_key(id)))
+    view.erase(table::task_files, task_key(id));
+  view.erase(table::spec, task_key(id));
+  view.erase(table::task, task_key(id));
 }
 
 error no_such_task(const task_id& id) {
@@ -135,12 +127,12 @@ error no_such_task(const task_id& id) {
 
 uint64_t next_sequence(table_view& view, uint32_t product, uint32_t binding,
                        uint32_t n) {
-  auto key = to_bytes(product) + to_bytes(binding);
+  auto key = big_endian_key(product, binding);
   auto last = get_number<uint64_t>(view, table::sequence, key);
   if (!last) // First task of the product here, but maybe not ever.
     last = get_number<uint64_t>(view, table::meta, sequence_base_key);
   auto before = last.value_or(0);
-  view.put(table::sequence, key, to_bytes(before + n));
+  view.put(table::sequence, key, big_endian_key(before + n));
   return before + 1;
 }
 
@@ -191,13 +183,13 @@ void put_lineage(table_view& view, uint64_t x) {
 std::optional<proto::Attempt> get_attempt(const table_view& view,
                                           const task_id& id, uint32_t number) {
   return get_message<proto::Attempt>(view, table::attempt,
-                                     attempt_row_key(id, number));
+                                     task_key(id, number));
 }
 
 std::vector<proto::Attempt> get_attempts(const table_view& view,
                                          const task_id& id) {
   std::vector<proto::Attempt> out;
-  for_each_row(view, table::attempt, to_bytes(id),
+  for_each_row(view, table::attempt, task_key(id),
                [&](std::string_view key, std::string_view value) {
                  auto x
                    = decode<proto::Attempt>(view, table::attempt, key, value);
@@ -209,12 +201,12 @@ std::vector<proto::Attempt> get_attempts(const table_view& view,
 }
 
 void put_attempt(table_view& view, const task_id& id, const proto::Attempt& x) {
-  put_message(view, table::attempt, attempt_row_key(id, x.number()), x);
+  put_message(view, table::attempt, task_key(id, x.number()), x);
 }
 
 void erase_attempts(table_view& view, const task_id& id) {
   std::vector<std::string_view> keys;
-  for_each_row(view, table::attempt, to_bytes(id),
+  for_each_row(view, table::attempt, task_key(id),
                [&](std::string_view key, std::string_view) {
                  keys.push_back(key);
                  return true;

@@ -348,6 +348,9 @@ public:
   /// that incarnation.
   uint32_t find(std::string_view name, uint64_t incarnation);
 
+  /// Returns what `find_node` returns.
+  const std::optional<node_registration>& find(std::string_view name);
+
 private:
   const table_view& view_;
 

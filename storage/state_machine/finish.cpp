@@ -362,7 +362,7 @@ bool accept_late_success(context ctx, proto::TaskRow& row,
   return true;
 }
 
-void finish(context ctx, const finish_item& item,
+void finish(context ctx, node_memo& nodes, const finish_item& item,
             proto::FinishOutcome::Item& out) {
   auto id = to_id(item.id());
   auto row = load_task(ctx, id);
@@ -382,7 +382,7 @@ void finish(context ctx, const finish_item& item,
     auto name = node ? node->name() : std::string{};
     return end_attempt(ctx, id, *row, item, name, out);
   }
-  auto reporter = find_node(ctx.view, item.reporter());
+  auto& reporter = nodes.find(item.reporter());
   if (!reporter || reporter->number != row->node())
     return refuse(ctx, id, row, item, out);
   end_attempt(ctx, id, *row, item, item.reporter(), out);
@@ -452,9 +452,10 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
 
 void apply_finish(context ctx, const proto::FinishCommand& command,
                   proto::FinishOutcome& outcome) {
+  node_memo nodes{ctx.view};
   outcome.mutable_items()->Reserve(command.items_size());
   for (auto& item : command.items())
-    finish(ctx, item, *outcome.add_items());
+    finish(ctx, nodes, item, *outcome.add_items());
 }
 
 } // namespace coppice::state_machine

@@ -39,7 +39,7 @@ void list_whole(context ctx, const task_id& id, const proto::TaskRow& row,
   if (was == is_unsuccessful(to) || *format < counts_format)
     return;
   if (was)
-    return erase_listed(ctx.view, task_list::unsuccessful, id);
+    return erase_known_listed(ctx.view, task_list::unsuccessful, id);
   if (row.state() == proto::SUCCEEDED)
     return put_listed(ctx.view, task_list::unsuccessful, id);
   insert_listed(ctx.view, task_list::unsuccessful, id);
@@ -52,11 +52,16 @@ void list_whole(context ctx, const task_id& id, const proto::TaskRow& row,
 uint32_t node_memo::find(std::string_view name, uint64_t incarnation) {
   if (name.empty())
     return 0;
+  auto& found = find(name);
+  return found && found->incarnation == incarnation ? found->number : 0;
+}
+
+const std::optional<node_registration>& node_memo::find(std::string_view name) {
   if (name_ != name) {
     name_ = name;
     found_ = find_node(view_, name);
   }
-  return found_ && found_->incarnation == incarnation ? found_->number : 0;
+  return found_;
 }
 
 void touch(context ctx, proto::TaskRow& row) {
