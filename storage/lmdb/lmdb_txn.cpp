@@ -104,19 +104,42 @@ result<std::optional<lmdb_row>> lmdb_cursor::find(std::string_view key) {
   if (!found || !txn_->mark_.exists()
       || (found.value() && found.value()->first == key))
     return found;
-  // A search that a damaged key has misled ends beside that key, or between two
-  // rows that do not enclose *key*.
-  auto before = go(found.value() ? MDB_PREV : MDB_LAST, {});
+  auto before = check_gap(key, found.value());
   if (!before)
     return before;
-  if ((before.value() && !table_->is_before(before.value()->first, key))
-      || (found.value() && table_->is_before(found.value()->first, key)))
-    return txn_->bad_key(*table_);
   if (!found.value()) {
     checksum_.reset();
     return found;
   }
   return go(before.value() ? MDB_NEXT : MDB_FIRST, {});
+}
+
+result<std::optional<lmdb_row>>
+lmdb_cursor::check_gap(std::string_view key,
+                       const std::optional<lmdb_row>& after) {
+  // A search that a damaged key has misled ends beside that key, or between two
+  // rows that do not enclose *key*.
+  auto before = go(after ? MDB_PREV : MDB_LAST, {});
+  if (before
+      && ((before.value() && !table_->is_before(before.value()->first, key))
+          || (after && table_->is_before(after->first, key))))
+    return txn_->bad_key(*table_);
+  return before;
+}
+
+result<std::optional<std::string_view>> lmdb_cursor::get(std::string_view key) {
+  auto found = go(MDB_SET_RANGE, key);
+  if (!found)
+    return found.as_failure();
+  if (auto& row = found.value(); row && row->first == key) {
+    if (auto okay = check_value(); !okay)
+      return okay.as_failure();
+    return std::optional{row->second};
+  }
+  if (txn_->mark_.exists())
+    if (auto before = check_gap(key, found.value()); !before)
+      return before.as_failure();
+  return std::optional<std::string_view>{};
 }
 
 result<std::optional<lmdb_row>>

@@ -58,6 +58,11 @@ public:
   /// Goes to the first row whose key is not less than *key*.
   result<std::optional<lmdb_row>> seek(std::string_view key);
 
+  /// Returns the value of *key*, like `lmdb_txn::get`. Cheaper than that for a
+  /// key that is absent, or near the previous one. The position afterwards is
+  /// unspecified.
+  result<std::optional<std::string_view>> get(std::string_view key);
+
   /// Goes to the first row.
   result<std::optional<lmdb_row>> first();
 
@@ -108,6 +113,12 @@ private:
   result<std::optional<lmdb_row>> go(MDB_cursor_op op, std::string_view key);
 
   result<std::optional<lmdb_row>> find(std::string_view key);
+
+  /// Goes to the row before the absent *key*, and fails if a damaged key has
+  /// misled the search.
+  /// @param after The row at which the search has ended.
+  result<std::optional<lmdb_row>>
+  check_gap(std::string_view key, const std::optional<lmdb_row>& after);
 
   result<std::optional<lmdb_row>> checked(result<std::optional<lmdb_row>> x);
 

@@ -3,9 +3,6 @@
 
 #include "storage/tables/overlay.hpp"
 
-#include "runtime/key_codec.hpp"
-
-#include <algorithm>
 #include <cstring>
 #include <iterator>
 #include <new>
@@ -44,22 +41,6 @@ Iterator lower_bound(Map& rows, Iterator near, std::string_view key) {
 }
 
 } // namespace
-
-bool overlay::key_order::operator()(std::string_view x,
-                                    std::string_view y) const noexcept {
-  // Most keys are a few numbers, too short for a call of memcmp to pay.
-  auto common = std::min(x.size(), y.size());
-  size_t i = 0;
-  for (; i + sizeof(uint64_t) <= common; i += sizeof(uint64_t))
-    if (auto a = read_big_endian<uint64_t>(x, i),
-        b = read_big_endian<uint64_t>(y, i);
-        a != b)
-      return a < b;
-  for (; i < common; ++i)
-    if (x[i] != y[i])
-      return static_cast<uint8_t>(x[i]) < static_cast<uint8_t>(y[i]);
-  return x.size() < y.size();
-}
 
 overlay::overlay()
   : arena_(first_block_bytes),

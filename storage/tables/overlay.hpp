@@ -3,8 +3,10 @@
 
 #pragma once
 
+#include "runtime/key_codec.hpp"
 #include "storage/tables/table.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <map>
@@ -34,7 +36,20 @@ public:
 
   /// Orders keys by their bytes, as LMDB does.
   struct key_order {
-    bool operator()(std::string_view x, std::string_view y) const noexcept;
+    bool operator()(std::string_view x, std::string_view y) const noexcept {
+      // Most keys are a few numbers, too short for a call of memcmp to pay.
+      auto common = std::min(x.size(), y.size());
+      size_t i = 0;
+      for (; i + sizeof(uint64_t) <= common; i += sizeof(uint64_t))
+        if (auto a = read_big_endian<uint64_t>(x, i),
+            b = read_big_endian<uint64_t>(y, i);
+            a != b)
+          return a < b;
+      for (; i < common; ++i)
+        if (x[i] != y[i])
+          return static_cast<uint8_t>(x[i]) < static_cast<uint8_t>(y[i]);
+      return x.size() < y.size();
+    }
   };
 
   using map_type = std::pmr::map<std::string_view, entry, key_order>;

@@ -66,9 +66,10 @@ std::optional<std::string_view> table_view::get(table where,
     if (auto* x = layer->find(where, key))
       return x->erased ? std::nullopt : std::optional{x->value};
   }
-  if (!layers_.base)
+  auto* base = base_cursor(where);
+  if (!base)
     return std::nullopt;
-  auto value = layers_.base->get((*layers_.handles)[to_index(where)], key);
+  auto value = base->get(key);
   if (value)
     return value.value();
   fail(std::move(value).error());
@@ -83,18 +84,24 @@ std::optional<table_row> table_view::lower_bound(table where,
 std::optional<table_row> table_view::first_within(table where,
                                                   std::string_view prefix,
                                                   std::string_view key) const {
+  auto* base = base_cursor(where);
+  if (!base && layers_.base)
+    return std::nullopt;
+  return table_cursor{*this, where, base}.seek_within(prefix, key);
+}
+
+lmdb_cursor* table_view::base_cursor(table where) const {
   auto& cached = cursors_[to_index(where)];
   if (!cached && layers_.base) {
     auto x = layers_.base->cursor((*layers_.handles)[to_index(where)]);
     if (!x) {
       fail(std::move(x).error());
-      return std::nullopt;
+      return nullptr;
     }
     cached = std::move(x).value();
     cached->defer_value_checks();
   }
-  return table_cursor{*this, where, cached ? &*cached : nullptr}.seek_within(
-    prefix, key);
+  return cached ? &*cached : nullptr;
 }
 
 void table_view::fail(error x) const {

@@ -82,11 +82,16 @@ public:
 private:
   friend class table_cursor;
 
+  /// Returns the view's cursor over a table in LMDB, or null if there is no
+  /// LMDB or the view has failed to open the cursor.
+  lmdb_cursor* base_cursor(table where) const;
+
   // -- member variables -------------------------------------------------------
 
   layers layers_;
 
-  /// Cursors for `first_within`, made when first needed.
+  /// Opened when first needed. A lookup near the previous one saves the descent
+  /// through the tree.
   mutable std::array<std::optional<lmdb_cursor>, table_count> cursors_;
 
   mutable std::optional<error> failure_;
