@@ -105,7 +105,8 @@ struct job_scheduler_state {
     uint32_t task_class = 0;
     /// The encoded spec; kept for the assignment only if claimed.
     std::string bytes;
-    proto::TaskSpec spec;
+    /// On the heap, because moving a message constructs and destroys another.
+    std::unique_ptr<proto::TaskSpec> spec = std::make_unique<proto::TaskSpec>();
     /// Those that the spec names.
     std::vector<std::string> trees;
     /// Binding of its product.

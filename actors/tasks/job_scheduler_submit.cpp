@@ -196,7 +196,7 @@ result<job_scheduler_state::accepted>
 job_scheduler_state::accept(std::string bytes, const product_routes& products) {
   accepted item;
   item.bytes = std::move(bytes);
-  auto& spec = item.spec;
+  auto& spec = *item.spec;
   if (!spec.ParseFromString(item.bytes))
     return error{ec::invalid_argument,
                  "the spec is not a valid coppice.proto.TaskSpec (garbled "
@@ -248,9 +248,9 @@ void job_scheduler_state::fill(proto::SubmitCommand::Item& out,
   out.set_product_number(item.product.number());
   out.set_binding(item.product.binding());
   out.set_newest_binding(item.product.newest_binding());
-  describe_spec(item.spec, out);
-  out.set_is_alert(item.spec.has_flow() && item.spec.run_as().member() == 0
-                   && is_about_failure(item.spec.flow().event()));
+  describe_spec(*item.spec, out);
+  out.set_is_alert(item.spec->has_flow() && item.spec->run_as().member() == 0
+                   && is_about_failure(item.spec->flow().event()));
   if (item.turn)
     *out.mutable_turn() = *item.turn;
   if (!item.claimed) {
@@ -272,7 +272,7 @@ void job_scheduler_state::submitted(submission& batch, size_t first, size_t n,
     auto& item = batch.items[first + static_cast<size_t>(i)];
     auto& said = outcome.submit().items(i);
     if (said.leased() || said.task_class() != 0)
-      backlogs[said.id().product()].arrived(tasks_due_with(item.spec), now);
+      backlogs[said.id().product()].arrived(tasks_due_with(*item.spec), now);
     item_submitted(item, said, out);
     auto& reply = *batch.reply.mutable_submit()->mutable_items(item.place);
     if (said.has_error()) {
@@ -297,7 +297,7 @@ void job_scheduler_state::item_submitted(accepted& item,
     queue.claim_settled(item.task_class, *item.claimed, said.leased());
   if (said.leased()) {
     auto& to = out[*item.claimed];
-    add_lease(to, from_ref(said.id()), 1, *item.claimed, item.spec,
+    add_lease(to, from_ref(said.id()), 1, *item.claimed, *item.spec,
               store->clock().at(self->clock().now()));
     auto* assignment = to.message.add_items();
     *assignment->mutable_ref()->mutable_task() = said.id();
@@ -305,9 +305,9 @@ void job_scheduler_state::item_submitted(accepted& item,
     assignment->set_spec(std::move(item.bytes));
   } else if (said.task_class() != 0) {
     if (said.task_class() != item.task_class)
-      add_class(said.task_class(), needs_of(item.spec));
+      add_class(said.task_class(), needs_of(*item.spec));
     queue.mark_ready(said.id().product(), said.task_class(),
-                     queue_position{item.spec.priority(), said.id().binding(),
+                     queue_position{item.spec->priority(), said.id().binding(),
                                     said.id().sequence()});
     schedule_dispatch();
   }

@@ -57,7 +57,7 @@ void lease_book::grant(const attempt_key& key, const worker_key& worker,
   set_clocks(x, limits, total_left, at);
   x.changed = at;
   x.wake = next_deadline(x).at;
-  wakes_.emplace(x.wake, key);
+  wakes_.emplace_hint(wakes_.end(), x.wake, key);
 }
 
 void lease_book::adopt(const attempt_key& key, const worker_key& worker,
@@ -372,14 +372,15 @@ size_t lease_book::size() const {
 void lease_book::join(const attempt_key& key, entry& x,
                       const worker_key& worker, book_time at) {
   x.node = nodes_.try_emplace(worker, node_state{at, {}}).first;
-  x.node->second.attempts.insert(key);
+  auto& attempts = x.node->second.attempts;
+  x.in_node = attempts.insert(attempts.end(), key); // Ids mostly ascend.
   x.facts.worker = worker;
   x.granted = at;
 }
 
 void lease_book::leave(const attempt_key& key, entry& x) {
-  COPPICE_ASSERT(x.node->second.attempts.contains(key));
-  x.node->second.attempts.erase(key);
+  COPPICE_ASSERT(*x.in_node == key);
+  x.node->second.attempts.erase(x.in_node);
   if (x.node->second.attempts.empty())
     nodes_.erase(x.node);
 }

@@ -258,6 +258,8 @@ private:
   struct entry {
     held facts;
     std::map<worker_key, node_state>::iterator node;
+    /// Its element in `node_state::attempts`.
+    std::set<attempt_key>::iterator in_node;
     book_time granted;
     /// Time of the last change of progress.
     book_time changed;

@@ -201,7 +201,7 @@ result<> check_request(const proto::RequestPayload& x) {
 
 result<> check_payload(const spec_t& spec) {
   constexpr auto none = spec_t::PAYLOAD_NOT_SET;
-  auto& kind = spec.kind();
+  const std::string_view kind = spec.kind();
   if (kind == "exec") {
     auto fits = check_case(spec, {spec_t::kExec});
     return fits ? check_exec(spec.exec()) : fits;

@@ -379,12 +379,14 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
                                        : kinds.find(spec.kind());
   if (!kind)
     return unknown_kind(spec.kind(), kinds);
-  if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)
-    return checked;
+  if (spec.has_timeouts())
+    if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)
+      return checked;
   if (auto checked = check_start(spec); !checked)
     return checked;
-  if (auto checked = check_retry("retry", spec.retry()); !checked)
-    return checked;
+  if (spec.has_retry())
+    if (auto checked = check_retry("retry", spec.retry()); !checked)
+      return checked;
   if (auto checked
       = check_pauses("retry", spec.retry(), effective_retry(spec, *kind));
       !checked)

@@ -6,6 +6,8 @@
 #include "runtime/invariant.hpp"
 #include "runtime/key_codec.hpp"
 
+#include <fmt/compile.h>
+
 #include <charconv>
 
 namespace coppice {
@@ -29,8 +31,7 @@ bool read_number(std::string_view& text, char stop, T& out) {
 } // namespace
 
 std::string to_string(const task_id& x) {
-  return std::to_string(x.product) + '.' + std::to_string(x.binding) + '.'
-         + std::to_string(x.sequence);
+  return fmt::format(FMT_COMPILE("{}.{}.{}"), x.product, x.binding, x.sequence);
 }
 
 result<task_id> parse_task_id(std::string_view text) {

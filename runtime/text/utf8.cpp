@@ -3,6 +3,9 @@
 
 #include "runtime/text/utf8.hpp"
 
+#include <cstdint>
+#include <cstring>
+
 namespace coppice {
 
 namespace {
@@ -30,6 +33,15 @@ size_t sequence_size(std::string_view x) noexcept {
   return size;
 }
 
+/// Returns whether *x* begins with eight ASCII characters.
+bool starts_with_ascii_word(std::string_view x) noexcept {
+  uint64_t word = 0;
+  if (x.size() < sizeof(word))
+    return false;
+  std::memcpy(&word, x.data(), sizeof(word));
+  return (word & 0x8080'8080'8080'8080) == 0;
+}
+
 } // namespace
 
 utf8_character first_utf8(std::string_view x) noexcept {
@@ -46,6 +58,10 @@ utf8_character first_utf8(std::string_view x) noexcept {
 size_t first_invalid_utf8(std::string_view x) noexcept {
   size_t pos = 0;
   while (pos < x.size()) {
+    if (starts_with_ascii_word(x.substr(pos))) {
+      pos += sizeof(uint64_t);
+      continue;
+    }
     if (static_cast<unsigned char>(x[pos]) < 0x80) {
       ++pos;
       continue;
