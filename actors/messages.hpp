@@ -11,6 +11,7 @@
 #include "runtime/link/bulk_messages.hpp"
 #include "runtime/text/message_text.hpp"
 
+#include <caf/detail/stringification_inspector.hpp>
 #include <caf/error.hpp>
 #include <caf/meta/load_callback.hpp>
 #include <caf/meta/type_name.hpp>
@@ -41,15 +42,20 @@ inspect(Inspector& f, T& x) {
   if constexpr (Inspector::reads_state) {
     x.SerializeToString(&bytes);
     net::has_written_bulk = net::is_bulk(x);
-    return f(caf::meta::type_name(T::descriptor()->name().c_str()), bytes);
+    // Only text needs the name, whose first use builds the descriptors of the
+    // whole schema.
+    if constexpr (std::is_same_v<Inspector,
+                                 caf::detail::stringification_inspector>)
+      return f(caf::meta::type_name(T::descriptor()->name().c_str()), bytes);
+    else
+      return f(bytes);
   } else {
     auto parse = [&]() -> caf::error {
       if (!parse_message(x, bytes))
         return caf::make_error(caf::sec::invalid_argument);
       return caf::none;
     };
-    return f(caf::meta::type_name(T::descriptor()->name().c_str()), bytes,
-             caf::meta::load_callback(parse));
+    return f(bytes, caf::meta::load_callback(parse));
   }
 }
 
