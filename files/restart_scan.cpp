@@ -20,33 +20,73 @@ namespace coppice {
 
 namespace {
 
-/// Maximum length of a chain of symbolic links that is followed.
-constexpr int max_link_depth = 8;
+/// The most symbolic links that Linux follows for one path.
+constexpr int max_link_depth = 40;
 
 /// Up to this total size, restart files are compared by content. Above it, they
 /// count as changed whenever they are written.
 constexpr uint64_t max_compared_bytes = uint64_t{16} << 20;
 
+/// A path whose parent folder has no symbolic links.
+struct resolved_path {
+  std::filesystem::path real;
+  /// Relative to the command's folder; empty if the path is outside of it.
+  std::string name;
+
+  resolved_path(const std::filesystem::path& top,
+                const std::filesystem::path& path) {
+    std::error_code ignored;
+    real = std::filesystem::weakly_canonical(path.parent_path(), ignored)
+           / path.filename();
+    name = real.lexically_normal().lexically_relative(top).string();
+    if (!stays_inside(name))
+      name.clear();
+  }
+
+  file_source as_source() const {
+    return {real, join_paths(work_entry, tidy_path(name)), true};
+  }
+};
+
+/// Adds the symbolic links below *top* that lead to *folder*, without the
+/// contents of their targets.
+/// @param links_left Ends the search in a loop of links.
+void add_folder_links(const std::filesystem::path& top,
+                      std::filesystem::path folder, int& links_left,
+                      std::vector<file_source>& out) {
+  for (; folder.has_relative_path() && links_left > 0;
+       folder = folder.parent_path()) {
+    std::error_code is_no_link;
+    auto target = std::filesystem::read_symlink(folder, is_no_link);
+    if (is_no_link)
+      continue;
+    const resolved_path link{top, folder};
+    if (link.name.empty())
+      continue;
+    out.push_back(link.as_source());
+    add_folder_links(top, link.real.parent_path() / target, --links_left, out);
+  }
+}
+
 /// Adds *path* under its real name below *top*. If it is a link, also adds its
-/// target.
+/// target, and all links on the way there.
 result<> add_source(const std::filesystem::path& top,
                     std::filesystem::path path, std::vector<file_source>& out) {
-  for (auto depth = 0; depth < max_link_depth; ++depth) {
-    std::error_code err;
-    auto real = std::filesystem::weakly_canonical(path.parent_path(), err)
-                / path.filename();
-    auto name = real.lexically_normal().lexically_relative(top).string();
-    if (name.empty() || !stays_inside(name))
+  for (auto links_left = max_link_depth; links_left >= 0; --links_left) {
+    const resolved_path x{top, path};
+    if (x.name.empty())
       return error{ec::invalid_argument,
                    in_quotes(path.string())
                      + " is outside the command's folder"};
-    if (!std::filesystem::exists(std::filesystem::symlink_status(real, err)))
+    std::error_code err;
+    if (!std::filesystem::exists(std::filesystem::symlink_status(x.real, err)))
       break;
-    out.push_back({real, join_paths(work_entry, tidy_path(name)), true});
-    auto target = std::filesystem::read_symlink(real, err);
+    out.push_back(x.as_source());
+    auto target = std::filesystem::read_symlink(x.real, err);
     if (err)
       break;
-    path = real.parent_path() / target;
+    path = x.real.parent_path() / target;
+    add_folder_links(top, path.parent_path(), links_left, out);
   }
   return ok();
 }

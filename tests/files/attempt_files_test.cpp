@@ -158,6 +158,24 @@ CAF_TEST(a link to resume from brings what it points to) {
   CAF_CHECK(!files.check_fit(access()));
 }
 
+CAF_TEST(all links on the way to a restart file are saved) {
+  auto files = track_restart_files({"state"});
+  write_text(work / "v3/file", "3");
+  write_text(work / "v3/other", "not saved");
+  fs::create_symlink("v3", work / "current");
+  std::string expected = "work/current>v3 ";
+  std::string target = "current/file";
+  for (auto name = 'd'; name < 'p'; ++name) {
+    fs::create_symlink(target, work / std::string{name});
+    expected += "work/" + std::string{name} + '>' + target + ' ';
+    target = name;
+  }
+  fs::create_symlink(target, work / "state");
+  CAF_CHECK_EQUAL(
+    paths_of(unwrap(files.save_ended(access())).value().tree.id()),
+    expected + "work/state>o work/v3 work/v3/file ");
+}
+
 CAF_TEST(only files that have changed make a copy) {
   write_text(work / "input", "in");
   auto files = track_restart_files({"."});
