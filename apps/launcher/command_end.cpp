@@ -63,7 +63,8 @@ bool has_leftovers(command_record& x, std::vector<pid_t>& orphans) {
   std::erase_if(orphans, [&](pid_t pid) {
     if (kill(pid, 0) == 0)
       return false;
-    x.mutable_exited()->set_outlived_by(errno == EPERM ? pid : 0);
+    if (errno == EPERM)
+      x.mutable_exited()->set_outlived_by(pid);
     return true;
   });
   x.set_is_group_gone(x.is_group_gone() || kill(-x.pid(), 0) != 0);
