@@ -14,9 +14,9 @@
 
 namespace coppice {
 
-inline constexpr std::array<std::string_view, 11> causes_of_loss{
-  "cancelled",   "drained",      "failed",        "node_gone",
-  "node_silent", "node_stopped", "out_of_memory", "regenerated",
+inline constexpr std::array<std::string_view, 13> causes_of_loss{
+  "cancelled",   "changed",      "drained",       "failed",    "node_gone",
+  "node_silent", "node_stopped", "out_of_memory", "preempted", "regenerated",
   "restored",    "stalled",      "timed_out"};
 
 /// Returns which of `causes_of_loss` has ended an attempt without success.
