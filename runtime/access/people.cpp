@@ -98,9 +98,9 @@ result<> check_member_task(const proto::PersonRow& member,
 
 result<> adapt_to_owner(const proto::PersonRow& owner, std::string& spec) {
   auto must_change = runs_apart(owner) || needs_run_as(spec);
-  proto::TaskSpec x;
   if (!must_change && owner.products().empty())
     return ok();
+  proto::TaskSpec x;
   if (!parse_message(x, spec))
     return error{ec::invalid_argument, "the spec is not a valid TaskSpec"};
   if (x.product().empty() && !owner.products().empty())
