@@ -43,13 +43,16 @@ class Cluster(NamedTuple):
         pathlib.Path("tasks.jsonl").write_text(f"{spec}\n" * count)
         self.client("submit", "--quiet", *options, "tasks.jsonl")
 
-    def drain(self) -> None:
+    def await_all(self) -> None:
         """Waits for one more task, which starts after all others. Polling each task would be counted."""
         self.submit(NOOP, 1, "--wait")
 
 
 def batches(cluster: Cluster, count: int) -> None:
+    """Queues all tasks first. Otherwise timing would decide how many are leased at once, which is cheaper."""
+    cluster.client("drain", "worker")
     cluster.submit(NOOP, count)
+    cluster.client("release", "worker")
 
 
 def requests(cluster: Cluster, count: int) -> None:
@@ -129,9 +132,9 @@ def measure(program: pathlib.Path, case: Case, profiles: pathlib.Path | None = N
                    f"--http.listen=127.0.0.1:{cluster.http_port}", "--http.dashboard=127.0.0.1:0"),
               node(program, "worker", free_port(), "--node.roles=worker", f"--worker.slots={case.slots}",
                    f"--worker.managers=127.0.0.1:{cluster.port}")):
-            cluster.drain()
+            cluster.await_all()
             case.run(cluster, case.tasks)
-            cluster.drain()
+            cluster.await_all()
         check_successes(cluster)
         files = [sorted(pathlib.Path().glob(f"{role}.*.callgrind")) for role in ROLES]
         if profiles:
