@@ -72,7 +72,7 @@ void note_idle_tasks(const lease_book& book, int64_t now_ms,
   auto& x = *out.add_concerns();
   x.set_weight(proto::Concern::NOTICE);
   x.set_since_ms(book.find(all.front())->usage->active_ms());
-  x.set_text(" task " + id + and_n_more_suffix(all)
+  x.set_text("task " + id + and_n_more_suffix(all)
              + " has used no CPU and written nothing for over an hour");
   x.set_hint("coppice task " + id);
   x.set_about("/v1/tasks/" + id);

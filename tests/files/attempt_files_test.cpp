@@ -173,7 +173,7 @@ CAF_TEST(all links on the way to a restart file are saved) {
   fs::create_symlink(target, work / "state");
   CAF_CHECK_EQUAL(
     paths_of(unwrap(files.save_ended(access())).value().tree.id()),
-    expected + "work/state>o work/v3 work/v3/file ");
+    expected + "work/state>o work/v3/file ");
 }
 
 CAF_TEST(only files that have changed make a copy) {

@@ -235,7 +235,7 @@ CAF_TEST(the store takes nothing that is incomplete or not what its id says) {
   auto to = unwrap(object_writer::open(how));
   auto forged = make_object(object_kind::chunk, "a");
   forged.set_data("b");
-  CAF_CHECK(has_substring(error_text(to.put({forged})), "damaged in transit"));
+  CAF_CHECK(has_substring(error_text(to.put({forged})), "damaged on its way"));
   auto x = entry("a");
   x.add_chunks(forged.id());
   CAF_CHECK(

@@ -157,7 +157,7 @@ def check_broken_node(x):
     x.submit(script="mktemp")
     eventually(lambda: "nodeWait" in x.task(), "the wait", pause=0.1)
     printed = x.ask("explain", x.id)
-    assert "saves its last try for another node" in printed and "mktemp: " in printed, printed
+    assert "keeps its last try for another node" in printed and "mktemp: " in printed, printed
     (x.top / "go").touch()
     x.ask("watch", x.id)
     assert [y["node"] for y in x.task()["attempts"]] == ["bad", "bad", "good"]
