@@ -130,10 +130,9 @@ struct access_log::writer {
                 "not logged",
                 file.name().string(), std::generic_category().message(failure));
     else
-      log ::warn(
-        " the access log {} is missing {} lines : its disk was too slow , "
-        "or failed",
-        file.name().string(), reported_drops);
+      log::warn("the access log {} is missing {} lines: its disk was too slow, "
+                "or failed",
+                file.name().string(), reported_drops);
   }
 
   const access_log_limits limits;
