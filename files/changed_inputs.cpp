@@ -129,7 +129,7 @@ result<> check_new_inputs(const file_access& how, proto::CheckpointHead x,
     return read.error();
   if (is_of_older_worker && !updated.empty())
     return error{
-      ec ::conflict,
+      ec::conflict,
       "the task's checkpoint was saved by an older version of Coppice, so "
         + format_path_list(updated)
         + " cannot be replaced in it; to drop the checkpoint, use "

@@ -64,7 +64,7 @@ result<std::string> admit_to_fleet(const credential& by,
                                    const proto::TrustRow& trust, dates when) {
   proto::Invitation shown;
   if (!shown.ParseFromString(x.invitation()) || !has_valid_hmac(by, shown))
-    return error{ec ::conflict, "the invitation is not for this cluster"};
+    return error{ec::conflict, "the invitation is not for this cluster"};
   auto holder = shown.holder();
   holder.set_kind(proto::Identity::WORKER);
   holder.set_fleet(holder.name());

@@ -53,7 +53,7 @@ struct client_port_state {
   void on_request(uint64_t number, proto::Request& x) {
     if (open_requests == max_open_client_requests)
       return answer(
-        number, refusal(ec ::overloaded, "too many requests are in progress"));
+        number, refusal(ec::overloaded, "too many requests are in progress"));
     if (client.role() != proto::TOKEN_ROLE_UNKNOWN || x.task_token().empty())
       return admit(number, client, x);
     // A sign-in or a renewed credential would outlast the attempt that the

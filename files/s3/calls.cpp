@@ -146,7 +146,7 @@ public:
       return true;
     if (!why.may_pass || ++tries_ == max_call_tries)
       return error{
-        ec ::unreachable,
+        ec::unreachable,
         "S3 at " + url_of(call_.bucket) + ": " + why.text
           + (uses_former_address_
                ? "; that is the bucket's former address, and the object is "
