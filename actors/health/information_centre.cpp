@@ -72,10 +72,10 @@ information_centre_state::on_register(const proto::Registration& x,
   worker_key start{x.node(), x.incarnation()};
   if (may_be_deposed()) {
     list->heard(start, now());
-    set_error(
-      *reply.mutable_error(),
-      {ec::not_leader, "this manager is waiting for its disk, and another "
-                       "manager may be the leader by now; try again"});
+    set_error(*reply.mutable_error(),
+              {ec::not_leader,
+               "this manager is waiting for its disk, and another "
+               "manager may be the leader by now; try again"});
     promise.deliver(std::move(reply));
     return promise;
   }
