@@ -10,12 +10,14 @@ import pathlib
 import signal
 import subprocess
 import sys
+import threading
 import time
 import warnings
 
 import coppice
 import joblib
 from clocked_cluster import PATIENCE, eventually
+from coppice._calls.pool import Pool
 from real_cluster import ClusterTest, cli
 
 
@@ -140,3 +142,16 @@ with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sy
         client.terminate()
         self.assertEqual(client.wait(PATIENCE), -signal.SIGTERM)
         eventually(lambda: {x["state"] for x in self.client.tasks(product="term")} == {"CANCELLED"}, "all is cancelled")
+
+    def test_a_stopped_pool_cancels_the_process_that_it_is_starting_and_starts_no_other(self):
+        def start(key):
+            stopper.start()
+            eventually(lambda: pool.is_stopped, "the other thread stops the pool")
+            return {"id": self.client.submit({"kind": "noop", "paused": True, "product": "stopped"}).id}
+
+        pool = Pool(self.client._gateways, 2, "queue", start, False)
+        stopper = threading.Thread(target=pool.stop, args=[PATIENCE])
+        pool.maintain(2)
+        stopper.join()
+        pool.maintain(2)
+        self.assertEqual([x["state"] for x in self.client.tasks(product="stopped")], ["CANCELLED"])

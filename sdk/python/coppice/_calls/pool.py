@@ -6,6 +6,7 @@ from __future__ import annotations
 import logging
 import math
 import re
+import threading
 import time
 import uuid
 from collections.abc import Callable
@@ -67,6 +68,9 @@ class Pool:
         self.unstarted: set[str] = set()
         self.explain_at = math.inf
         self.key, self.check_at = uuid.uuid4().hex, 0.0
+        #: Held while a command is being submitted. A signal handler may stop the pool in the same thread.
+        self.starting = threading.RLock()
+        self.is_stopped = False
 
     def maintain(self, calls: int) -> None:
         """Starts commands as needed for *calls* pending calls.
@@ -82,10 +86,11 @@ class Pool:
                 self.follow(info)
             self.check_at = time.monotonic() + CHECK_SECONDS
             self.explain_wait()
-        while len(self.processes) < min(calls, self.size):
-            self.processes[name := self.start(self.key)["id"]] = self.ended_tasks
-            self.unstarted.add(name)
-            self.key, self.explain_at = uuid.uuid4().hex, time.monotonic() + EXPLAIN_SECONDS
+        with self.starting:
+            while not self.is_stopped and len(self.processes) < min(calls, self.size):
+                self.processes[name := self.start(self.key)["id"]] = self.ended_tasks
+                self.unstarted.add(name)
+                self.key, self.explain_at = uuid.uuid4().hex, time.monotonic() + EXPLAIN_SECONDS
 
     def explain_wait(self) -> None:
         """Logs the reason, once, if no process of the pool has started in time."""
@@ -123,6 +128,11 @@ class Pool:
             raise BrokenProcessPool(f"a process of the pool cannot run: {why}") from RemoteTraceback(why.output)
         self.processes.pop(info["id"], None)
 
-    def stop(self, within: float | None = None) -> None:
-        names, self.processes = list(self.processes), {}
-        cancel_tasks(self.gateways, names, within)
+    def stop(self, within: float) -> None:
+        """Cancels all commands, including one that another thread is submitting, and starts no more."""
+        self.is_stopped = True
+        if self.starting.acquire(timeout=within):
+            self.starting.release()
+        # The names stay until then, because another thread that stops the pool may be about to end the program.
+        cancel_tasks(self.gateways, list(self.processes), within)
+        self.processes = {}
