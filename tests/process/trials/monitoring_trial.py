@@ -162,6 +162,7 @@ class Trial:
         for node in self.nodes:
             node.fakes_time = False
             node.start()
+        eventually(lambda: "node is ready" in self.nodes[0].log(), "the gateway is ready")
         eventually(lambda: self.run_cli("nodes").stdout.count("healthy") == 3, "three healthy nodes", pause=0.1)
         self.token = self.run_ok("token", "create", "t", "--role=operator").split()[0]
         self.await_metrics({"cluster_up": 1})
@@ -243,6 +244,7 @@ class Trial:
         eventually(lambda: self.run_cli("restore", str(left), "--config", str(survivor.conf)).returncode == 0,
                    "a restore once the commands of the node have ended", pause=0.2)
         survivor.start()
+        eventually(lambda: survivor.log().count("node is ready") == 2, "the restored node is ready")
         eventually(lambda: "have lost" not in self.run_cli("status", node=1).stdout, "an end of the message", pause=0.1)
         self.await_metrics({"cluster_up": 1, "cluster_data_lost": 0, 'node_up{node="b"}': 1,
                             'tasks_ended_total{product="etl",outcome="failed"}': 1})
