@@ -39,19 +39,24 @@ class Cluster(NamedTuple):
     def client(self, command: str, *words: object) -> str:
         return output_of(self.program, command, f"--connect=127.0.0.1:{self.port}", "--patience=60s", *words)
 
-    def submit(self, spec: str, count: int, *options: str) -> None:
-        pathlib.Path("tasks.jsonl").write_text(f"{spec}\n" * count)
+    def submit(self, specs: list[str], *options: str) -> None:
+        pathlib.Path("tasks.jsonl").write_text("\n".join(specs))
         self.client("submit", "--quiet", *options, "tasks.jsonl")
 
     def await_all(self) -> None:
         """Waits for one more task, which starts after all others. Polling each task would be counted."""
-        self.submit(NOOP, 1, "--wait")
+        self.submit([NOOP], "--wait")
+
+
+def noop_with(**fields: object) -> str:
+    return json.dumps(json.loads(NOOP) | fields)
 
 
 def batches(cluster: Cluster, count: int) -> None:
     """Queues all tasks first. Otherwise timing would decide how many are leased at once, which is cheaper."""
     cluster.client("drain", "worker")
-    cluster.submit(NOOP, count)
+    # The client's own keys have a random prefix, and their place in the table would change the count.
+    cluster.submit([noop_with(idempotencyKey=f"{n:027}") for n in range(count)])
     cluster.client("release", "worker")
 
 
@@ -66,7 +71,7 @@ def requests(cluster: Cluster, count: int) -> None:
 
 
 def pieces(cluster: Cluster, count: int) -> None:
-    cluster.submit(json.dumps(json.loads(NOOP) | {"split": {"count": count}}), 1, "--wait")
+    cluster.submit([noop_with(split={"count": count})], "--wait")
 
 
 def commands(cluster: Cluster, count: int) -> None:
