@@ -120,15 +120,22 @@ lmdb_cursor::check_gap(std::string_view key,
   // A search that a damaged key has misled ends beside that key, or between two
   // rows that do not enclose *key*.
   auto before = go(after ? MDB_PREV : MDB_LAST, {});
-  if (before
-      && ((before.value() && !table_->is_before(before.value()->first, key))
-          || (after && table_->is_before(after->first, key))))
+  if (!before)
+    return before;
+  if ((before.value() && !table_->is_before(before.value()->first, key))
+      || (after && table_->is_before(after->first, key)))
     return txn_->bad_key(*table_);
+  gap_ = {before.value().value_or(lmdb_row{}).first,
+          after.value_or(lmdb_row{}).first};
   return before;
 }
 
 result<std::optional<std::string_view>> lmdb_cursor::get(std::string_view key) {
-  auto found = go(MDB_SET_RANGE, key);
+  // Rows are often read in order, and a step costs less than a search.
+  auto is_at_row = checksum_.has_value();
+  auto found = go(is_at_row ? MDB_NEXT : MDB_SET_RANGE, key);
+  if (is_at_row && found && (!found.value() || found.value()->first != key))
+    found = go(MDB_SET_RANGE, key);
   if (!found)
     return found.as_failure();
   if (auto& row = found.value(); row && row->first == key) {
@@ -177,10 +184,12 @@ result<std::optional<lmdb_row>> lmdb_cursor::previous() {
   return checked(go(MDB_PREV, {}));
 }
 
-result<> lmdb_cursor::put(std::string_view key, std::string_view value) {
-  return txn_->write_row(*table_, {key, value}, [this](auto... xs) {
-    return mdb_cursor_put(cursor_.get(), xs...);
-  });
+result<> lmdb_cursor::put(std::string_view key, std::string_view value,
+                          unsigned flags) {
+  return txn_->write_row(
+    *table_, {key, value}, [&](MDB_val* k, MDB_val* v, unsigned more) {
+      return mdb_cursor_put(cursor_.get(), k, v, flags | more);
+    });
 }
 
 result<bool> lmdb_cursor::erase(std::string_view at) {
@@ -234,36 +243,8 @@ result<MDB_dbi> lmdb_txn::open_table(const std::string& name, unsigned flags) {
 
 result<std::optional<std::string_view>>
 lmdb_txn::get(MDB_dbi table, std::string_view key) const {
-  auto k = to_val(key);
-  MDB_val value{};
-  auto rc = mdb_get(txn_, table, &k, &value);
-  if (rc == MDB_NOTFOUND) {
-    if (auto absent = confirm_absence(table, key); !absent)
-      return absent.as_failure();
-    return std::optional<std::string_view>{};
-  }
-  if (rc != MDB_SUCCESS)
-    return fail(rc, "read a row");
-  auto stored = to_view(value);
-  auto& where = env_->tables[table];
-  if (!mark_.covers(where, key))
-    return std::optional{stored};
-  row_checksum sum{where, key};
-  if (!sum.matches_key(stored))
-    return bad_key(where);
-  if (!sum.matches_value(stored))
-    return bad_value(where, key);
-  return std::optional{stored.substr(row_checksum_bytes)};
-}
-
-result<> lmdb_txn::confirm_absence(MDB_dbi table, std::string_view key) const {
-  if (!mark_.exists())
-    return ok();
-  if (auto count = size(table); count && count.value() == 0)
-    return ok();
   auto rows = cursor(table);
-  auto found = rows ? rows.value().find(key) : rows.as_failure();
-  return found ? result<>{ok()} : found.as_failure();
+  return rows ? rows.value().get(key) : rows.as_failure();
 }
 
 result<lmdb_cursor> lmdb_txn::cursor(MDB_dbi table) const {

@@ -58,9 +58,8 @@ public:
   /// Goes to the first row whose key is not less than *key*.
   result<std::optional<lmdb_row>> seek(std::string_view key);
 
-  /// Returns the value of *key*, like `lmdb_txn::get`. Cheaper than that for a
-  /// key that is absent, or near the previous one. The position afterwards is
-  /// unspecified.
+  /// Returns the value of *key*. That is cheaper for a key near the previous
+  /// one. The position afterwards is unspecified.
   result<std::optional<std::string_view>> get(std::string_view key);
 
   /// Goes to the first row.
@@ -76,7 +75,9 @@ public:
   result<std::optional<lmdb_row>> previous();
 
   /// Writes a row. Cheaper than `lmdb_txn::put` if keys come in order.
-  result<> put(std::string_view key, std::string_view value);
+  /// @param flags LMDB flags, e.g. `MDB_APPEND`.
+  result<> put(std::string_view key, std::string_view value,
+               unsigned flags = 0);
 
   /// Erases the row with exactly this key.
   /// @returns Whether there was one.
@@ -87,10 +88,25 @@ public:
   /// Compares the value of the current row with its checksum.
   result<> check_value() const;
 
+  /// Returns whether the latest search for an absent key has also shown that no
+  /// key begins with *prefix*.
+  /// @pre The transaction does not write, and keys are ordered by their bytes.
+  bool is_known_absent(std::string_view prefix) const noexcept {
+    return gap_ && gap_->before < prefix
+           && (gap_->after.empty()
+               || prefix < gap_->after.substr(0, prefix.size()));
+  }
+
 private:
   // -- member types -----------------------------------------------------------
 
   friend class lmdb_txn;
+
+  /// The keys of two adjacent rows; a key is empty at either end of the table.
+  struct gap {
+    std::string_view before;
+    std::string_view after;
+  };
 
   struct closer {
     void operator()(MDB_cursor* x) const noexcept {
@@ -135,6 +151,9 @@ private:
   lmdb_row stored_;
 
   std::optional<row_checksum> checksum_;
+
+  /// Where the latest search for an absent key has ended.
+  std::optional<gap> gap_;
 
   bool defers_checks_ = false;
 };
@@ -205,9 +224,6 @@ private:
   result<> write_row(const lmdb_table& table, lmdb_row row, Put put);
 
   // -- properties -------------------------------------------------------------
-
-  /// Fails if *key* was missed because it, or a key on the way, is damaged.
-  result<> confirm_absence(MDB_dbi table, std::string_view key) const;
 
   error bad_key(const lmdb_table& table) const;
 

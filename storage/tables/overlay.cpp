@@ -6,7 +6,6 @@
 #include <cstring>
 #include <iterator>
 #include <new>
-#include <utility>
 
 namespace coppice {
 
@@ -14,11 +13,14 @@ namespace {
 
 constexpr size_t first_block_bytes = size_t{16} << 10;
 
-template <size_t... Is>
-auto& make_maps(std::pmr::memory_resource* arena, std::index_sequence<Is...>) {
-  using maps = std::array<overlay::map_type, sizeof...(Is)>;
-  auto* where = arena->allocate(sizeof(maps), alignof(maps));
-  return *new (where) maps{((void)Is, overlay::map_type{arena})...};
+/// Returns whether *key* is greater than all keys of *rows*.
+bool is_beyond_last(const overlay::map_type& rows, std::string_view key) {
+  // The tree's header points to the last row, but `rbegin` searches for it.
+  using nodes = overlay::map_type::node_traits;
+  auto* last = nodes::get_right(rows.end().pointed_node());
+  return rows.empty()
+         || overlay::key_order{}(
+           overlay::map_type::value_traits::to_value_ptr(last)->key, key);
 }
 
 /// Returns the first row whose key is not less than *key*. That is cheap if it
@@ -26,25 +28,22 @@ auto& make_maps(std::pmr::memory_resource* arena, std::index_sequence<Is...>) {
 template <class Map, class Iterator>
 Iterator lower_bound(Map& rows, Iterator near, std::string_view key) {
   overlay::key_order less;
-  if (near != rows.end() && less(near->first, key)) {
-    // A step beyond the last row would climb the whole tree.
-    if (less(std::prev(rows.end())->first, key))
-      return rows.end();
-    if (!less((++near)->first, key))
+  if (is_beyond_last(rows, key))
+    return rows.end();
+  if (near != rows.end()) {
+    if (less(near->key, key)) {
+      if (!less((++near)->key, key))
+        return near;
+    } else if (near == rows.begin() || less(std::prev(near)->key, key)) {
       return near;
-  } else if (near == rows.begin() || less(std::prev(near)->first, key)) {
-    return near;
-  } else if (!less(rows.begin()->first, key)) {
-    return rows.begin();
+    }
   }
-  return rows.lower_bound(key);
+  return less(rows.begin()->key, key) ? rows.lower_bound(key) : rows.begin();
 }
 
 } // namespace
 
-overlay::overlay()
-  : arena_(first_block_bytes),
-    maps_(make_maps(&arena_, std::make_index_sequence<table_count>())) {
+overlay::overlay() : arena_(first_block_bytes) {
   for (size_t i = 0; i < table_count; ++i)
     latest_[i] = maps_[i].end();
 }
@@ -91,11 +90,18 @@ overlay::entry& overlay::at(table where, std::string_view key, bool fresh) {
   auto& map = maps_[to_index(where)];
   auto& i = latest_[to_index(where)];
   i = lower_bound(map, i, key);
-  if (i == map.end() || i->first != key) {
-    i = map.emplace_hint(i, store(key), entry{{}, false, fresh});
+  if (i == map.end() || i->key != key) {
+    auto* added = new (arena_.allocate(sizeof(entry), alignof(entry))) entry;
+    added->key = store(key);
+    added->fresh = fresh;
+    if (i == map.end())
+      map.push_back(*added);
+    else
+      map.insert_before(i, *added);
+    i = map.iterator_to(*added);
     ++keys_;
   }
-  return i->second;
+  return *i;
 }
 
 // -- properties ---------------------------------------------------------------
@@ -104,7 +110,7 @@ const overlay::entry* overlay::find(table where, std::string_view key) const {
   auto& map = rows(where);
   overlay::map_type::const_iterator latest = latest_[to_index(where)];
   auto i = lower_bound(map, latest, key);
-  return i == map.end() || i->first != key ? nullptr : &i->second;
+  return i == map.end() || i->key != key ? nullptr : &*i;
 }
 
 } // namespace coppice

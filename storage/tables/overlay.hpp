@@ -6,10 +6,11 @@
 #include "runtime/key_codec.hpp"
 #include "storage/tables/table.hpp"
 
+#include <boost/intrusive/set.hpp>
+
 #include <algorithm>
 #include <array>
 #include <cstddef>
-#include <map>
 #include <memory_resource>
 #include <string_view>
 
@@ -26,7 +27,9 @@ public:
   // -- member types -----------------------------------------------------------
 
   /// What the layer knows about a key.
-  struct entry {
+  struct entry : boost::intrusive::set_base_hook<
+                   boost::intrusive::link_mode<boost::intrusive::normal_link>> {
+    std::string_view key;
     std::string_view value;
     /// The key has been erased, which hides any value in the layers below.
     bool erased = false;
@@ -52,7 +55,19 @@ public:
     }
   };
 
-  using map_type = std::pmr::map<std::string_view, entry, key_order>;
+  struct key_of_entry {
+    using type = std::string_view;
+
+    const type& operator()(const entry& x) const noexcept {
+      return x.key;
+    }
+  };
+
+  /// Unlike `std::map`, it inserts at a known position without comparing keys,
+  /// and its destructor does not visit the entries.
+  using map_type
+    = boost::intrusive::set<entry, boost::intrusive::key_of_value<key_of_entry>,
+                            boost::intrusive::compare<key_order>>;
 
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -108,8 +123,8 @@ private:
 
   std::pmr::monotonic_buffer_resource arena_;
 
-  /// In the arena and never destroyed, because that would visit every row.
-  std::array<map_type, table_count>& maps_;
+  /// Their entries are in the arena.
+  std::array<map_type, table_count> maps_;
 
   /// The row of each table that was changed last, or the one after it if that
   /// was erased. Most changes come in the order of their keys, so the next key

@@ -67,7 +67,7 @@ std::optional<std::string_view> table_view::get(table where,
       return x->erased ? std::nullopt : std::optional{x->value};
   }
   auto* base = base_cursor(where);
-  if (!base)
+  if (!base || base->is_known_absent(key))
     return std::nullopt;
   auto value = base->get(key);
   if (value)
@@ -87,6 +87,8 @@ std::optional<table_row> table_view::first_within(table where,
   auto* base = base_cursor(where);
   if (!base && layers_.base)
     return std::nullopt;
+  if (base && base->is_known_absent(prefix))
+    base = nullptr;
   return table_cursor{*this, where, base}.seek_within(prefix, key);
 }
 
@@ -177,8 +179,8 @@ std::optional<table_row> table_cursor::checked_base_row() const {
 std::optional<std::string_view> table_cursor::smallest() const {
   std::optional<std::string_view> key;
   for (auto& top : tops_)
-    if (top.stands() && (!key || top.at->first < *key))
-      key = top.at->first;
+    if (top.stands() && (!key || top.at->key < *key))
+      key = top.at->key;
   if (base_row_ && (!key || base_row_->first < *key))
     key = base_row_->first;
   return key;
@@ -202,10 +204,10 @@ std::optional<table_row> table_cursor::next_within(std::string_view prefix) {
     // advance.
     const overlay::entry* decides = nullptr;
     for (auto& top : tops_) {
-      if (!top.stands() || top.at->first != *key)
+      if (!top.stands() || top.at->key != *key)
         continue;
       if (!decides)
-        decides = &top.at->second;
+        decides = &*top.at;
       ++top.at;
     }
     base_used_ = base_row_ && base_row_->first == *key;

@@ -7,6 +7,33 @@
 
 namespace coppice {
 
+namespace {
+
+/// Applies the entries of an overlay to their table in LMDB.
+result<> write_entries(lmdb_cursor& table, const overlay::map_type& entries) {
+  table.defer_value_checks();
+  auto last = table.last();
+  if (!last)
+    return last.as_failure();
+  auto first_appended
+    = last.value() ? entries.upper_bound(last.value()->first) : entries.begin();
+  auto appends = false;
+  for (auto i = entries.begin(); i != entries.end(); ++i) {
+    appends = appends || i == first_appended;
+    if (i->erased) {
+      if (auto done = table.erase(i->key); !done)
+        return done.as_failure();
+    } else if (auto done
+               = table.put(i->key, i->value, appends ? MDB_APPEND : 0);
+               !done) {
+      return done;
+    }
+  }
+  return ok();
+}
+
+} // namespace
+
 // -- modifiers: the thread that applies ---------------------------------------
 
 /// Hands the active overlay over to be flushed.
@@ -117,14 +144,8 @@ result<> tables::impl::write_frozen() {
       auto cursor = txn.cursor(handles[i]);
       if (!cursor)
         return cursor.as_failure();
-      for (auto& [key, x] : rows) {
-        if (x.erased) {
-          if (auto done = cursor.value().erase(key); !done)
-            return done.as_failure();
-        } else if (auto done = cursor.value().put(key, x.value); !done) {
-          return done;
-        }
-      }
+      if (auto done = write_entries(cursor.value(), rows); !done)
+        return done;
       if (i == to_index(table::meta))
         if (auto done = env.follow_format(txn); !done)
           return done;

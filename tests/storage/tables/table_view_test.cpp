@@ -32,6 +32,7 @@ struct fixture {
   static lmdb_env open(const test::temp_folder& folder) {
     lmdb_options options;
     options.flags = MDB_NOSYNC;
+    options.checksums_from = options.format;
     auto env = lmdb_env::open(folder.path() / "t", options);
     CAF_REQUIRE(env);
     return std::move(env).value();
@@ -61,11 +62,11 @@ struct fixture {
     if (!frozen)
       return;
     auto done = env.write([&](lmdb_txn& txn) -> result<> {
-      for (auto& [key, x] : frozen->rows(where)) {
+      for (auto& x : frozen->rows(where)) {
         if (x.erased)
-          (void)txn.erase(handles[to_index(where)], key);
+          (void)txn.erase(handles[to_index(where)], x.key);
         else
-          (void)txn.put(handles[to_index(where)], key, x.value);
+          (void)txn.put(handles[to_index(where)], x.key, x.value);
       }
       return ok();
     });
