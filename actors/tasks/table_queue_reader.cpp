@@ -19,17 +19,16 @@ namespace coppice {
 std::optional<queue_position>
 table_queue_reader::first_after(uint32_t product, uint32_t task_class,
                                 const std::optional<queue_position>& after) {
-  auto found
-    = after ? next_queued(view_, {{product, after->binding, after->sequence},
+  auto found = after
+                 ? queues_.after({{product, after->binding, after->sequence},
                                   task_class,
                                   after->priority,
                                   0})
-            : first_queued(view_, {product, task_class});
+                 : queues_.first({product, task_class});
   while (found && !is_clear(product, task_class, found->id.binding)) {
     // Neither are tasks behind it with the same priority.
     constexpr auto last = std::numeric_limits<uint32_t>::max();
-    found = next_queued(view_,
-                        {{product, last, 0}, task_class, found->priority, 0});
+    found = queues_.after({{product, last, 0}, task_class, found->priority, 0});
   }
   if (!found)
     return std::nullopt;

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/dispatch/dispatcher.hpp"
-#include "storage/tables/table_view.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <cstdint>
 #include <map>
@@ -28,6 +28,7 @@ public:
   table_queue_reader(const table_view& view, const dispatcher& classes,
                      const std::map<uint32_t, uint32_t>& clear_to)
     : view_(view),
+      queues_(view),
       classes_(classes),
       clear_to_(clear_to) {
     // nop
@@ -60,6 +61,8 @@ private:
   bool is_clear(uint32_t product, uint32_t task_class, uint32_t binding);
 
   const table_view& view_;
+
+  queue_cursor queues_;
 
   const dispatcher& classes_;
 

@@ -31,11 +31,6 @@ auto queue_key(const queued_task& x) {
                         x.id.binding, x.id.sequence);
 }
 
-/// Returns the first possible key after that of *x*.
-std::string key_after(const queued_task& x) {
-  return std::string{queue_key(x)} + '\0';
-}
-
 std::optional<queued_task> decode_queued(const table_view& view,
                                          const table_row& row) {
   auto& [key, value] = row;
@@ -108,34 +103,33 @@ bool is_queued(const table_view& view, const queued_task& x) {
   return view.get(table::queue, queue_key(x)).has_value();
 }
 
-std::optional<queued_task> first_queued(const table_view& view,
-                                        const queue_name& name) {
+std::optional<queued_task> queue_cursor::first(const queue_name& name) {
   auto prefix = queue_prefix(name);
-  auto row = view.first_within(table::queue, prefix, prefix);
-  return row ? decode_queued(view, *row) : std::nullopt;
+  return take(rows_.seek_within(prefix, prefix));
 }
 
-std::optional<queued_task> next_queued(const table_view& view,
-                                       const queued_task& x) {
-  auto after = key_after(x);
-  auto prefix = std::string_view{after}.substr(0, queue_name_size);
-  auto row = view.first_within(table::queue, prefix, after);
-  return row ? decode_queued(view, *row) : std::nullopt;
+std::optional<queued_task> queue_cursor::after(const queued_task& x) {
+  auto bytes = queue_key(x);
+  const std::string_view key = bytes;
+  auto prefix = key.substr(0, queue_name_size);
+  return take(key == key_ ? rows_.next_within(prefix)
+                          : rows_.seek_within(prefix, std::string{key} + '\0'));
+}
+
+std::optional<queued_task>
+queue_cursor::take(const std::optional<table_row>& row) {
+  key_ = row ? row->first : std::string_view{};
+  return row ? decode_queued(view_, *row) : std::nullopt;
 }
 
 std::vector<queued_task> get_queued(const table_view& view,
                                     const queue_name& name, size_t limit,
                                     const std::optional<queued_task>& after) {
   std::vector<queued_task> out;
-  auto prefix = queue_prefix(name);
-  table_cursor cursor{view, table::queue};
-  auto row = cursor.seek_within(prefix, after ? key_after(*after) : prefix);
-  for (; out.size() < limit && row; row = cursor.next_within(prefix)) {
-    auto x = decode_queued(view, *row);
-    if (!x)
-      break;
+  queue_cursor cursor{view};
+  for (auto x = after ? cursor.after(*after) : cursor.first(name);
+       x && out.size() < limit; x = cursor.after(*x))
     out.push_back(*x);
-  }
   return out;
 }
 

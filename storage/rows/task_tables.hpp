@@ -144,17 +144,31 @@ void erase_queued(table_view& view, const queued_task& x);
 /// Returns whether the task is in the queue that *x* names, at that priority.
 bool is_queued(const table_view& view, const queued_task& x);
 
-/// Returns the head of a queue: the highest priority, then the lowest id.
-std::optional<queued_task> first_queued(const table_view& view,
-                                        const queue_name& name);
+/// Reads queued tasks one at a time. Reading them in order needs no searches.
+/// @pre No queue changes while the cursor exists.
+class queue_cursor {
+public:
+  explicit queue_cursor(const table_view& view)
+    : view_(view),
+      rows_(view, table::queue) {}
 
-/// Returns the task after *x* in the same queue, whether or not *x* is still in
-/// it.
-std::optional<queued_task> next_queued(const table_view& view,
-                                       const queued_task& x);
+  /// Returns the task of a queue with the highest priority, and the lowest id.
+  std::optional<queued_task> first(const queue_name& name);
 
-/// Returns up to *limit* tasks of a queue, from its head or after *after*. A
-/// single walk: much cheaper than `next_queued` for each.
+  /// Returns the task after *x* in its queue, whether or not *x* is still
+  /// there.
+  std::optional<queued_task> after(const queued_task& x);
+
+private:
+  std::optional<queued_task> take(const std::optional<table_row>& row);
+
+  const table_view& view_;
+  table_cursor rows_;
+  /// The key at `rows_`, or empty.
+  std::string_view key_;
+};
+
+/// Returns up to *limit* tasks of a queue, from its head or after *after*.
 std::vector<queued_task>
 get_queued(const table_view& view, const queue_name& name, size_t limit,
            const std::optional<queued_task>& after = {});

@@ -71,15 +71,18 @@ CAF_TEST(a queue is ordered by priority and then by id) {
     CAF_CHECK_EQUAL(all[0].attempt, 3u);
     CAF_CHECK_EQUAL(all[0].priority, 9);
     CAF_CHECK_EQUAL(all[4].priority, -9);
-    CAF_CHECK(first_queued(view, {1, 2}) == all[0]);
+    queue_cursor cursor{view};
+    CAF_CHECK(cursor.first({1, 2}) == all[0]);
     for (size_t i = 0; i + 1 < all.size(); ++i)
-      CAF_CHECK(next_queued(view, all[i]) == all[i + 1]);
-    CAF_CHECK(!next_queued(view, all[4]));
+      CAF_CHECK(cursor.after(all[i]) == all[i + 1]);
+    CAF_CHECK(!cursor.after(all[4]));
+    for (size_t i : {2, 2, 0, 1, 3})
+      CAF_CHECK(cursor.after(all[i]) == all[i + 1]);
     CAF_CHECK(sequences(get_queued(view, {1, 2}, 2, all[1]))
               == numbers({4, 0}));
     CAF_CHECK(get_queued(view, {1, 4}, 2).empty());
-    CAF_CHECK(!first_queued(view, {1, 4}));
-    CAF_CHECK(!first_queued(view, {2, 0}));
+    CAF_CHECK(!cursor.first({1, 4}));
+    CAF_CHECK(!cursor.first({2, 0}));
     return 0;
   });
 }
@@ -91,7 +94,7 @@ CAF_TEST(a place in a queue is kept when its task has left) {
     erase_queued(view, {{1, 1, 1}, 2, 0, 0});
   });
   auto next = read([](const table_view& view) {
-    return next_queued(view, {{1, 1, 1}, 2, 0, 0});
+    return queue_cursor{view}.after({{1, 1, 1}, 2, 0, 0});
   });
   CAF_REQUIRE(next);
   CAF_CHECK_EQUAL(next->id.sequence, 2u);
