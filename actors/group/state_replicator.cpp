@@ -91,7 +91,7 @@ state_replicator_state::on_command(proto::Command& x) {
     return refused(*why);
   waiting_bytes += size;
   waiting.push_back(
-    {std::move(x), self->make_response_promise<proto::Outcome>()});
+    {std::move(x), size, self->make_response_promise<proto::Outcome>()});
   schedule_flush();
   return waiting.back().answer;
 }
@@ -242,12 +242,11 @@ void state_replicator_state::propose_waiting() {
         {ec::not_found, "the set of managers changed during the transfer"}));
       continue;
     }
-    auto bytes = x.command.ByteSizeLong();
-    if (size > 0 && size + bytes > options.pack_bytes) {
+    if (size > 0 && size + x.bytes > options.pack_bytes) {
       propose_entry(std::exchange(next, {}));
       size = 0;
     }
-    size += bytes;
+    size += x.bytes;
     next.entry.add_commands()->Swap(&x.command);
     next.answers.push_back(std::move(x.answer));
   }

@@ -66,6 +66,8 @@ struct state_replicator_state {
   /// A command that waits for the end of the turn.
   struct proposal {
     proto::Command command;
+    /// Size of the encoded command.
+    size_t bytes = 0;
     promise answer;
   };
 

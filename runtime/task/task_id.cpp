@@ -8,6 +8,7 @@
 
 #include <fmt/compile.h>
 
+#include <array>
 #include <charconv>
 
 namespace coppice {
@@ -31,7 +32,9 @@ bool read_number(std::string_view& text, char stop, T& out) {
 } // namespace
 
 std::string to_string(const task_id& x) {
-  return fmt::format(FMT_COMPILE("{}.{}.{}"), x.product, x.binding, x.sequence);
+  std::array<char, sizeof("4294967295.4294967295.18446744073709551615")> text;
+  return {text.data(), fmt::format_to(text.data(), FMT_COMPILE("{}.{}.{}"),
+                                      x.product, x.binding, x.sequence)};
 }
 
 result<task_id> parse_task_id(std::string_view text) {

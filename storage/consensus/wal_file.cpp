@@ -80,15 +80,20 @@ std::string encode_record_head(uint64_t salt, std::string_view body) {
   return out;
 }
 
-std::string encode_record(uint64_t salt, std::span<const log_entry> xs) {
-  std::string body;
+/// @param size The size of the record with its padding.
+std::string encode_record(uint64_t salt, std::span<const log_entry> xs,
+                          size_t size) {
+  std::string out;
+  out.reserve(size);
+  out.resize(record_head_bytes);
   for (auto& x : xs) {
-    append_big_endian(body, x.term, static_cast<uint8_t>(x.type),
+    append_big_endian(out, x.term, static_cast<uint8_t>(x.type),
                       static_cast<uint32_t>(x.bytes().size()));
-    body += x.bytes();
+    out += x.bytes();
   }
-  auto out = encode_record_head(salt, body) + body;
-  out.resize(padded_record_bytes(body.size()));
+  auto body = std::string_view{out}.substr(record_head_bytes);
+  out.replace(0, record_head_bytes, encode_record_head(salt, body));
+  out.resize(size);
   return out;
 }
 
@@ -216,7 +221,7 @@ bool wal_file::append(std::span<const log_entry> xs) {
     body += entry_head_bytes + x.bytes().size();
   auto size = padded_record_bytes(body);
   if (!salt_ || size > max_record_bytes || end_ + size > wal_bytes
-      || !write_all(fd_.get(), end_, encode_record(*salt_, xs), path_)
+      || !write_all(fd_.get(), end_, encode_record(*salt_, xs, size), path_)
       || ::fdatasync(fd_.get()) != 0) {
     seal();
     return false;

@@ -32,10 +32,11 @@ template <class T>
 std::optional<T> decode(const table_view& view, table where,
                         std::string_view key, std::string_view encoded) {
   std::optional<T> x{std::in_place};
-  if (parse_message(*x, encoded))
-    return x;
-  fail_row(view, where, key);
-  return std::nullopt;
+  if (!parse_message(*x, encoded)) {
+    fail_row(view, where, key);
+    x.reset();
+  }
+  return x; // A second return statement would make this a move.
 }
 
 template <class T>
