@@ -103,3 +103,11 @@ CAF_TEST(whatever is repaired is valid and what is valid stays) {
       CAF_FAIL("seed " << seed << " is cut elsewhere in one go");
   }
 }
+
+CAF_TEST(an invalid byte is found at each position of a long ASCII text) {
+  for (size_t at = 0; at < 27; ++at) {
+    std::string text(27, 'a');
+    text[at] = '\x80';
+    CAF_CHECK_EQUAL(first_invalid_utf8(text), at);
+  }
+}
