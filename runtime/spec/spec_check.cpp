@@ -33,7 +33,6 @@ namespace {
 constexpr size_t max_product = 128;
 constexpr size_t max_kind = 64;
 constexpr int max_labels = 16;
-constexpr size_t max_key = 256;
 constexpr size_t max_task_name = 128;
 constexpr uint32_t max_attempts = 1'000;
 
@@ -92,7 +91,7 @@ result<> check_task_name(const proto::TaskSpec& spec) {
 
 result<> check_key(const proto::TaskSpec& spec) {
   auto& key = spec.idempotency_key();
-  if (key.size() > max_key)
+  if (key.size() > max_idempotency_key_bytes)
     return bad_field("idempotency_key",
                      "has " + std::to_string(key.size())
                        + " bytes; at most 256 are allowed, so hash what is "

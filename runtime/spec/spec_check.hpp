@@ -15,6 +15,8 @@
 
 namespace coppice {
 
+inline constexpr size_t max_idempotency_key_bytes = 256;
+
 /// Product of a spec that names none.
 inline constexpr std::string_view default_product = "default";
 

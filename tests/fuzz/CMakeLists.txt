@@ -82,6 +82,7 @@ coppice_add_fuzzer(placeholders RUNS 10000
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
 coppice_add_fuzzer(slurm RUNS 1000 SOURCES config/slurm/*.cpp config/node/index_ranges.cpp)
+coppice_add_fuzzer(spec RUNS 20000 SOURCES runtime/spec/spec_pattern.cpp)
 coppice_add_fuzzer(stranger RUNS 10000
   SOURCES tls/invitation.cpp runtime/access/identity.cpp runtime/os/frame.cpp)
 coppice_add_fuzzer(visitor RUNS 10000
