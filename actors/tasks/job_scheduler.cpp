@@ -44,11 +44,11 @@ auto cut_delivery(job_scheduler_state::delivery& x, batch_limit limit) {
   std::vector<std::pair<proto::Assignments, holdings>> out;
   batch_room room{limit};
   auto size = x.sizes.begin();
-  for (auto& item : *x.message.mutable_items()) {
-    if (room.begins_batch(item.ByteSizeLong()))
+  for (auto& item : x.assignments) {
+    if (room.begins_batch(item->ByteSizeLong()))
       out.emplace_back();
-    out.back().second[item.ref().task().product()] += *size++;
-    *out.back().first.add_items() = std::move(item);
+    out.back().second[item->ref().task().product()] += *size++;
+    out.back().first.mutable_items()->AddAllocated(item.release());
   }
   return out;
 }
@@ -344,7 +344,6 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
     return lease_failed(round, outcome.error().message());
   deliveries out;
   auto again = false;
-  proto::TaskSpec spec;
   undelivered_leases outdated;
   auto read = store->read([&](const table_view& view, uint64_t) {
     auto has_changes = get_change_count(view) != round.changes;
@@ -360,12 +359,14 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
         outdated.items.emplace_back(pick.id, attempt);
         continue;
       }
-      if (!specs.read(view, pick.id, spec))
+      auto assignment = std::make_unique<proto::Assignment>();
+      auto* spec = specs.describe_assignment(view, {pick.id, attempt}, said,
+                                             *assignment);
+      if (!spec)
         continue; // The view failed; the lease will expire.
       auto& to = out[pick.worker];
-      describe_assignment(view, {pick.id, attempt}, said, spec,
-                          *to.message.add_items());
-      add_lease(to, pick.id, attempt, pick.worker, spec,
+      to.assignments.push_back(std::move(assignment));
+      add_lease(to, pick.id, attempt, pick.worker, *spec,
                 said.first_leased_ms());
     }
   });

@@ -13,6 +13,7 @@
 #include "runtime/health/quarantine.hpp"
 #include "runtime/share/backlog_watch.hpp"
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/spec_pattern.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/tables.hpp"
 
@@ -95,6 +96,18 @@ struct job_scheduler_state {
     auto operator<=>(const class_needs&) const = default;
   };
 
+  /// The result of checking a spec. The specs that follow it in a request and
+  /// match its pattern share this.
+  struct checked_spec {
+    proto::TaskSpec spec;
+    spec_pattern pattern;
+    class_needs needs;
+    /// Its item of the command, without the key, encoded spec and lease.
+    proto::SubmitCommand::Item item;
+  };
+
+  using checked_spec_ptr = std::shared_ptr<const checked_spec>;
+
   /// A proposed spec.
   struct accepted {
     /// Index in the reply.
@@ -105,14 +118,10 @@ struct job_scheduler_state {
     uint32_t task_class = 0;
     /// The encoded spec; kept for the assignment only if claimed.
     std::string bytes;
-    /// On the heap, because moving a message constructs and destroys another.
-    std::unique_ptr<proto::TaskSpec> spec = std::make_unique<proto::TaskSpec>();
-    /// Those that the spec names.
-    std::vector<std::string> trees;
-    /// Binding of its product.
-    proto::ProductRoute product;
+    std::string idempotency_key;
+    checked_spec_ptr checked;
     /// Turn in a run, if the task is a job of one.
-    std::optional<proto::JobTurn> turn{};
+    std::unique_ptr<proto::JobTurn> turn;
   };
 
   /// Products by name.
@@ -131,7 +140,8 @@ struct job_scheduler_state {
 
   /// Leases that one worker gets after a commit.
   struct delivery {
-    proto::Assignments message;
+    /// On the heap, because moving a message constructs and destroys another.
+    std::vector<std::unique_ptr<proto::Assignment>> assignments;
     std::vector<granted_lease> leases;
     /// What each lease takes.
     std::vector<resources> sizes;
@@ -269,7 +279,16 @@ struct job_scheduler_state {
                        const std::vector<std::string>& trees);
 
   /// Checks a spec, and claims a slot if one is free for it.
-  result<accepted> accept(std::string bytes, const product_routes& products);
+  /// @param previous The latest valid spec of the same request, or null.
+  result<accepted> accept(std::string bytes, const product_routes& products,
+                          checked_spec_ptr& previous);
+
+  result<checked_spec_ptr> check(const std::string& bytes,
+                                 const product_routes& products);
+
+  /// Returns whether a new task may be leased without passing through the
+  /// queue.
+  bool may_start_at_once(const checked_spec& x);
 
   void fill(proto::SubmitCommand::Item& out, accepted& item);
 

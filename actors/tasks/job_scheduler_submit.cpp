@@ -50,6 +50,18 @@ int64_t tasks_due_with(const proto::TaskSpec& x) {
   return x.has_split() ? count_pieces(x.split()) : 1;
 }
 
+void set_route(proto::SubmitCommand::Item& out, const proto::ProductRoute& x) {
+  out.set_product(x.name());
+  out.set_product_number(x.number());
+  out.set_binding(x.binding());
+  out.set_newest_binding(x.newest_binding());
+}
+
+/// Returns whether the product has moved, so this binding accepts nothing new.
+bool has_old_binding(const proto::SubmitCommand::Item& x) {
+  return x.binding() < x.newest_binding();
+}
+
 } // namespace
 
 /// A submit that is being committed.
@@ -74,15 +86,17 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
     products[x.name()] = &x;
   std::vector<result<accepted>> items;
   items.reserve(static_cast<size_t>(request.specs_size()));
+  checked_spec_ptr previous;
   for (auto& spec : *request.mutable_specs())
-    items.push_back(accept(std::move(spec), products));
+    items.push_back(accept(std::move(spec), products, previous));
   auto batch = std::make_shared<submission>();
   batch->promise = self->make_response_promise<proto::Reply>();
   batch->owner = owner_named_by(asked.by());
   std::set<std::string> trees;
   for (auto& x : items)
     if (x)
-      trees.insert(x.value().trees.begin(), x.value().trees.end());
+      for (auto& tree : x.value().checked->item.trees())
+        trees.insert(tree);
   if (trees.empty() || !options.cluster)
     submit(batch, std::move(items));
   else
@@ -101,9 +115,11 @@ void job_scheduler_state::keep_and_submit(
     auto& listed = said.store_files().missing();
     std::set<std::string> gone{listed.begin(), listed.end()};
     for (auto& x : *all)
-      for (auto& tree : x ? x.value().trees : std::vector<std::string>{})
-        if (said.has_error() || gone.contains(tree))
-          x = said.has_error() ? to_error(said.error()) : object_is_gone(tree);
+      if (auto checked = x ? x.value().checked : nullptr)
+        for (auto& tree : checked->item.trees())
+          if (said.has_error() || gone.contains(tree))
+            x = said.has_error() ? to_error(said.error())
+                                 : object_is_gone(tree);
     submit(batch, std::move(*all));
   };
   // No deadline: the DIRECTORY is in this process, and has its own.
@@ -134,14 +150,17 @@ caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
     route.set_binding(x.run.binding);
     route.set_newest_binding(x.run.binding);
     if (x.spec.empty()) {
-      accepted skipped;
-      skipped.product = route;
-      items.push_back(std::move(skipped));
+      auto skipped = std::make_shared<checked_spec>();
+      set_route(skipped->item, route);
+      items.emplace_back(accepted{}).value().checked = std::move(skipped);
     } else {
-      items.push_back(accept(std::move(x.spec), {{route.name(), &route}}));
+      checked_spec_ptr none; // Each run has its own route.
+      items.push_back(
+        accept(std::move(x.spec), {{route.name(), &route}}, none));
     }
     if (items.back())
-      items.back().value().turn = std::move(x.turn);
+      items.back().value().turn
+        = std::make_unique<proto::JobTurn>(std::move(x.turn));
   }
   // The rows of the run name the files of its jobs already.
   auto batch = std::make_shared<submission>();
@@ -193,33 +212,63 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
 }
 
 result<job_scheduler_state::accepted>
-job_scheduler_state::accept(std::string bytes, const product_routes& products) {
+job_scheduler_state::accept(std::string bytes, const product_routes& products,
+                            checked_spec_ptr& previous) {
+  auto key = previous && bytes.size() <= options.max_payload_bytes
+               ? previous->pattern.match(bytes)
+               : std::nullopt;
+  if (!key) {
+    auto checked = check(bytes, products);
+    if (!checked)
+      return checked.error();
+    previous = std::move(checked.value());
+    key = previous->spec.idempotency_key();
+  }
   accepted item;
+  item.idempotency_key = *key;
   item.bytes = std::move(bytes);
-  auto& spec = *item.spec;
-  if (!spec.ParseFromString(item.bytes))
+  item.checked = previous;
+  auto known = may_start_at_once(*previous) ? classes.find(previous->needs)
+                                            : classes.end();
+  if (known != classes.end()) {
+    item.task_class = known->second;
+    item.claimed = queue.claim(item.task_class);
+  }
+  return item;
+}
+
+result<job_scheduler_state::checked_spec_ptr>
+job_scheduler_state::check(const std::string& bytes,
+                           const product_routes& products) {
+  auto out = std::make_shared<checked_spec>();
+  auto& spec = out->spec;
+  if (!spec.ParseFromString(bytes))
     return error{ec::invalid_argument,
                  "the spec is not a valid coppice.proto.TaskSpec (garbled "
                  "bytes, or text that is not UTF-8)"};
   if (!kinds.find(spec.kind()))
     learn_kind(spec.kind());
   auto checked
-    = check_spec(spec, item.bytes.size(), options.max_payload_bytes, kinds);
+    = check_spec(spec, bytes.size(), options.max_payload_bytes, kinds);
   if (!checked)
     return checked.error();
-  if (uses_files(spec)) {
+  if (uses_files(spec))
     if (auto stored = check_stored(spec); !stored)
       return stored.error();
-    item.trees = trees_of(spec);
-  }
   auto product = products.find(effective_product(spec));
   if (product == products.end())
     return error{ec::protocol_violation,
                  "the binding of product '"
                    + std::string{effective_product(spec)} + "' is missing"};
-  item.product = *product->second;
-  if (item.product.binding() < item.product.newest_binding())
-    return item; // This binding accepts nothing new.
+  out->pattern = {spec, bytes};
+  out->needs = needs_of(spec);
+  describe_spec(spec, out->item);
+  out->item.clear_idempotency_key();
+  out->item.set_is_alert(spec.has_flow() && spec.run_as().member() == 0
+                         && is_about_failure(spec.flow().event()));
+  set_route(out->item, *product->second);
+  if (has_old_binding(out->item))
+    return out;
   if (auto format = format_needed_by(spec).format; format > 0)
     if (auto known = expect_format(*store, format); !known)
       return known.error();
@@ -228,29 +277,21 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products) {
     if (auto zone = expect_zone(run.zone(), "node " + options.node);
         !zone && needs_zone(run))
       return zone.error();
-  if (is_held_at_first(spec) || spec.has_split() || spec.has_flow()
-      || !item.trees.empty() || is_settling()
-      || (queue.shares().is_capped(item.product.number())
-          && spec.queue().empty())
-      || queue.awaits_store(item.product.number()))
-    return item; // Not for a worker, or not yet.
-  auto known = classes.find(needs_of(spec));
-  if (known != classes.end()) {
-    item.task_class = known->second;
-    item.claimed = queue.claim(item.task_class);
-  }
-  return item;
+  return out;
+}
+
+bool job_scheduler_state::may_start_at_once(const checked_spec& x) {
+  auto product = x.item.product_number();
+  return !has_old_binding(x.item) && !is_held_at_first(x.spec)
+         && !x.spec.has_split() && !x.spec.has_flow() && x.item.trees().empty()
+         && !is_settling() && !queue.awaits_store(product)
+         && !(queue.shares().is_capped(product) && x.spec.queue().empty());
 }
 
 void job_scheduler_state::fill(proto::SubmitCommand::Item& out,
                                accepted& item) {
-  out.set_product(item.product.name());
-  out.set_product_number(item.product.number());
-  out.set_binding(item.product.binding());
-  out.set_newest_binding(item.product.newest_binding());
-  describe_spec(*item.spec, out);
-  out.set_is_alert(item.spec->has_flow() && item.spec->run_as().member() == 0
-                   && is_about_failure(item.spec->flow().event()));
+  out.MergeFrom(item.checked->item);
+  out.set_idempotency_key(std::move(item.idempotency_key));
   if (item.turn)
     *out.mutable_turn() = *item.turn;
   if (!item.claimed) {
@@ -272,7 +313,8 @@ void job_scheduler_state::submitted(submission& batch, size_t first, size_t n,
     auto& item = batch.items[first + static_cast<size_t>(i)];
     auto& said = outcome.submit().items(i);
     if (said.leased() || said.task_class() != 0)
-      backlogs[said.id().product()].arrived(tasks_due_with(*item.spec), now);
+      backlogs[said.id().product()].arrived(tasks_due_with(item.checked->spec),
+                                            now);
     item_submitted(item, said, out);
     auto& reply = *batch.reply.mutable_submit()->mutable_items(item.place);
     if (said.has_error()) {
@@ -297,18 +339,19 @@ void job_scheduler_state::item_submitted(accepted& item,
     queue.claim_settled(item.task_class, *item.claimed, said.leased());
   if (said.leased()) {
     auto& to = out[*item.claimed];
-    add_lease(to, from_ref(said.id()), 1, *item.claimed, *item.spec,
+    add_lease(to, from_ref(said.id()), 1, *item.claimed, item.checked->spec,
               store->clock().at(self->clock().now()));
-    auto* assignment = to.message.add_items();
+    auto& assignment
+      = to.assignments.emplace_back(std::make_unique<proto::Assignment>());
     *assignment->mutable_ref()->mutable_task() = said.id();
     assignment->mutable_ref()->set_attempt(1);
     assignment->set_spec(std::move(item.bytes));
   } else if (said.task_class() != 0) {
     if (said.task_class() != item.task_class)
-      add_class(said.task_class(), needs_of(*item.spec));
+      add_class(said.task_class(), item.checked->needs);
     queue.mark_ready(said.id().product(), said.task_class(),
-                     queue_position{item.spec->priority(), said.id().binding(),
-                                    said.id().sequence()});
+                     queue_position{item.checked->spec.priority(),
+                                    said.id().binding(), said.id().sequence()});
     schedule_dispatch();
   }
 }

@@ -59,10 +59,13 @@ void task_tracker_state::grant_offers(const proto::LeaseCommand& proposed,
       auto& item = proposed.items(i);
       auto& lease = outcome.items(i);
       auto key = to_attempt_key(item.id(), item.attempt());
-      auto spec = lease.granted() ? specs.read(view, key.task) : std::nullopt;
+      proto::Assignment assignment;
+      auto* spec = lease.granted()
+                     ? specs.describe_assignment(view, key, lease, assignment)
+                     : nullptr;
       if (!spec)
         continue;
-      describe_assignment(view, key, lease, *spec, *out.add_accepted());
+      *out.add_accepted() = std::move(assignment);
       const worker_key who{item.node(), item.incarnation()};
       auto times = effective_clocks(
         *spec, get_kind(view, spec->kind()).value_or(proto::KindInfo{}));

@@ -75,8 +75,10 @@ result<change_target> find_change_target(const table_view& view,
   change_target out{id, *row, {}, true, spec_round(view, id, *row)};
   if (row->parent() != 0 && !get_parent(view, id, *row))
     return no_such_task(id);
-  if (spec_reader{}.read(view, id, out.spec))
+  if (auto spec = spec_reader{}.read(view, id)) {
+    out.spec = std::move(*spec);
     return out;
+  }
   return row->in_run() ? with_definition(view, std::move(out))
                        : no_such_task(id);
 }

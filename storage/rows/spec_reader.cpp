@@ -23,7 +23,16 @@ constexpr size_t max_cached_bytes = size_t{16} << 20;
 /// Returns a spec as it is stored. A damaged one is a failure of the view.
 std::optional<proto::TaskSpec> read_submitted(const table_view& view,
                                               const task_id& id) {
-  return get_message<proto::TaskSpec>(view, table::spec, to_bytes(id));
+  return get_message<proto::TaskSpec>(view, table::spec, task_key(id));
+}
+
+/// Gives a command the memory limits of its next attempt.
+void set_attempt_memory(const proto::LeaseOutcome::Item& lease,
+                        proto::ExecPayload& out) {
+  if (lease.memory_bytes() > 0)
+    out.mutable_limits()->set_memory_bytes(lease.memory_bytes());
+  if (lease.ram_bytes() > 0)
+    out.mutable_resources()->set_ram_bytes(lease.ram_bytes());
 }
 
 } // namespace
@@ -37,15 +46,34 @@ std::optional<proto::TaskSpec> spec_reader::read(const table_view& view,
                    : std::nullopt;
 }
 
-bool spec_reader::read(const table_view& view, const task_id& id,
-                       proto::TaskSpec& out) {
-  if (auto encoded = get_spec(view, id);
-      encoded && parse_message(out, *encoded))
-    return true;
-  auto spec = read(view, id);
-  if (spec)
-    out = std::move(*spec);
-  return spec.has_value();
+const proto::TaskSpec*
+spec_reader::describe_assignment(const table_view& view, const attempt_key& key,
+                                 const proto::LeaseOutcome::Item& lease,
+                                 proto::Assignment& out) {
+  assign_ref(*out.mutable_ref(), key);
+  if (lease.has_checkpoint())
+    *out.mutable_checkpoint() = lease.checkpoint();
+  out.set_reusable_from(lease.reusable_from());
+  auto encoded = get_spec(view, key.task);
+  if (encoded && assigned_pattern_.match(*encoded)) {
+    out.set_spec(encoded->data(), encoded->size());
+    return &assigned_;
+  }
+  auto spec = read(view, key.task);
+  if (!spec)
+    return nullptr;
+  assigned_ = std::move(*spec);
+  if (assigned_.has_exec())
+    set_attempt_memory(lease, *assigned_.mutable_exec());
+  assigned_.SerializeToString(out.mutable_spec());
+  assigned_pattern_
+    = encoded ? spec_pattern{assigned_, out.spec()} : spec_pattern{};
+  if (assigned_.exec().resources().ram_bytes() > 0)
+    out.set_may_regenerate(!lease.is_left_alone()
+                           && assigned_.retry().attempts() != 1
+                           && assigned_.retry().retry_on() != proto::RETRY_NEVER
+                           && get_format(view) >= resume_format);
+  return &assigned_;
 }
 
 void spec_reader::describe_piece(const table_view& view, const task_id& id,
@@ -95,26 +123,6 @@ proto::TaskSpec read_rules(const table_view& view, const task_id& id,
   if (!rules)
     fail_row(view, table::spec, to_bytes(job));
   return rules.value_or(proto::TaskSpec{});
-}
-
-void describe_assignment(const table_view& view, const attempt_key& key,
-                         const proto::LeaseOutcome::Item& lease,
-                         proto::TaskSpec& spec, proto::Assignment& out) {
-  if (lease.memory_bytes() > 0 && spec.has_exec())
-    spec.mutable_exec()->mutable_limits()->set_memory_bytes(
-      lease.memory_bytes());
-  if (lease.ram_bytes() > 0 && spec.has_exec())
-    spec.mutable_exec()->mutable_resources()->set_ram_bytes(lease.ram_bytes());
-  assign_ref(*out.mutable_ref(), key);
-  spec.SerializeToString(out.mutable_spec());
-  if (spec.exec().resources().ram_bytes() > 0)
-    out.set_may_regenerate(!lease.is_left_alone()
-                           && spec.retry().attempts() != 1
-                           && spec.retry().retry_on() != proto::RETRY_NEVER
-                           && get_format(view) >= resume_format);
-  if (lease.has_checkpoint())
-    *out.mutable_checkpoint() = lease.checkpoint();
-  out.set_reusable_from(lease.reusable_from());
 }
 
 } // namespace coppice

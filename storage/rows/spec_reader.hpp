@@ -6,6 +6,7 @@
 #include "proto/api.pb.h"
 #include "proto/cluster.pb.h"
 #include "proto/command.pb.h"
+#include "runtime/spec/spec_pattern.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/task_id.hpp"
@@ -26,8 +27,14 @@ public:
   std::optional<proto::TaskSpec> read(const table_view& view,
                                       const task_id& id);
 
-  /// Does the same, and uses the memory of *out* again.
-  bool read(const table_view& view, const task_id& id, proto::TaskSpec& out);
+  /// Fills in the assignment for a lease that was granted.
+  /// @returns The options of the attempt, valid until the next call; the key,
+  ///          text and data may be those of another task. Null if the spec is
+  ///          missing or damaged.
+  const proto::TaskSpec*
+  describe_assignment(const table_view& view, const attempt_key& key,
+                      const proto::LeaseOutcome::Item& lease,
+                      proto::Assignment& out);
 
   /// Adds to a lease which piece of a distributed job it is for, if any.
   void describe_piece(const table_view& view, const task_id& id,
@@ -47,17 +54,15 @@ private:
 
   /// Total size of their specs.
   size_t bytes_ = 0;
+
+  /// The spec that was parsed last for an assignment, and its pattern.
+  proto::TaskSpec assigned_;
+  spec_pattern assigned_pattern_;
 };
 
 /// Returns only the kind, timeouts and retry policy from the spec of a task, or
 /// of the distributed job that it is a piece of: see `peek_rules`.
 proto::TaskSpec read_rules(const table_view& view, const task_id& id,
                            const proto::TaskRow& row);
-
-/// Fills in the assignment for a lease that was granted.
-/// @param spec That of the task. It gets the memory limits of this attempt.
-void describe_assignment(const table_view& view, const attempt_key& key,
-                         const proto::LeaseOutcome::Item& lease,
-                         proto::TaskSpec& spec, proto::Assignment& out);
 
 } // namespace coppice

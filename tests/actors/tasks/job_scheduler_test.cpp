@@ -115,6 +115,23 @@ CAF_TEST(a bad spec is refused alone and in its place) {
   CAF_CHECK_EQUAL(reply.submit().items(5).id(), std::string{"1.1.2"});
 }
 
+CAF_TEST(similar specs keep their own keys and their limit on size) {
+  proto::Request x;
+  auto spec = noop();
+  for (auto [key, size] :
+       {std::pair{"a", 1u}, {"b", 2u}, {"c", 1u << 20}, {"b", 2u}, {"a", 3u}}) {
+    spec.set_idempotency_key(key);
+    spec.set_text(std::string(size, 'x'));
+    x.mutable_submit()->add_specs(spec.SerializeAsString());
+  }
+  auto reply = ask(x);
+  CAF_REQUIRE_EQUAL(reply.submit().items_size(), 5);
+  CAF_CHECK_EQUAL(reply.submit().items(1).id(), std::string{"1.1.2"});
+  CAF_CHECK_EQUAL(item_code(reply, 2), invalid);
+  CAF_CHECK_EQUAL(reply.submit().items(3).id(), std::string{"1.1.2"});
+  CAF_CHECK_EQUAL(item_code(reply, 4), static_cast<uint32_t>(ec::conflict));
+}
+
 CAF_TEST(a kind is known from the hello of its worker on) {
   auto spec = noop();
   spec.set_kind("own");
@@ -275,6 +292,22 @@ CAF_TEST(large assignments travel in several messages) {
   worker->seen = 1;
   pull(worker, 3);
   CAF_CHECK_EQUAL(worker->got.size(), 5u);
+}
+
+CAF_TEST(each of several similar tasks is assigned with its own spec) {
+  proto::Request x;
+  auto spec = noop();
+  for (auto* text : {"first", "second", "third"}) {
+    spec.set_text(text);
+    x.mutable_submit()->add_specs(spec.SerializeAsString());
+  }
+  ask(x); // These wait in the queue,
+  auto worker = connect();
+  pull(worker, 6);
+  ask(x); // and these are leased at once.
+  CAF_REQUIRE_EQUAL(worker->got.size(), 6u);
+  for (auto i = 0; auto& assignment : worker->got)
+    CAF_CHECK_EQUAL(assignment.spec(), x.submit().specs(i++ % 3));
 }
 
 CAF_TEST(no worker gets more than it pulled for) {
