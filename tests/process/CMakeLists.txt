@@ -102,10 +102,12 @@ coppice_add_test(process.disks_trial ALONE NEEDS bad_disk
   COMMAND trials/disks_trial.py ${coppice} $<TARGET_FILE:bad_disk>)
 coppice_add_test(process.damage_trial
   COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 3)
-foreach(name visitor secrets resources sharing people fleet daemons inputs setups registry names running members
+foreach(name visitor secrets resources sharing people fleet daemons inputs registry names running members
     slurm slurm_answers)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
+# Building its environments takes all processors.
+coppice_add_test(process.setups_trial ALONE COMMAND trials/setups_trial.py ${coppice})
 coppice_add_test(process.networks_pairs_trial COMMAND trials/networks_trial.py ${coppice} pairs)
 coppice_add_test(process.networks_bulk_trial ALONE COMMAND trials/networks_trial.py ${coppice} bulk)
 foreach(part secure renewals switch)
