@@ -105,9 +105,10 @@ error client_link_state::connect_failure(const caf::error& x) const {
                         + std::string{app_identifier});
   if (x == caf::sec::cannot_connect_to_node)
     return no_cluster(ec::unreachable, "nothing is listening there");
-  return no_cluster(
-    ec::unreachable,
-    "the program there is not a Coppice manager, or it just stopped");
+  // CAF also closes an unanswered connection at its next heartbeat.
+  return no_cluster(ec::unreachable,
+                    "the program there is not a Coppice manager, or it just "
+                    "stopped or does not answer");
 }
 
 caf::behavior client_link(caf::stateful_actor<client_link_state>* self,
