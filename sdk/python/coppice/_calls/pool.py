@@ -133,6 +133,6 @@ class Pool:
         self.is_stopped = True
         if self.starting.acquire(timeout=within):
             self.starting.release()
-        # The names stay until then, because another thread that stops the pool may be about to end the program.
+        # Forget the commands only once they are cancelled: another thread may stop the pool too, and then exit.
         cancel_tasks(self.gateways, list(self.processes), within)
         self.processes = {}
