@@ -113,14 +113,17 @@ class Executor(concurrent.futures.Executor):
         return joblib.parallel_backend(Backend(self))
 
     def shutdown(self, wait: bool = True, *, cancel_futures: bool = False) -> None:
-        self._tracker.is_shut = True
+        with self._tracker.lock:  # A submit in another thread must add its calls before the pool can stop.
+            self._tracker.is_shut = True
         if cancel_futures:
             self._tracker.cancel(even_running=False)
         conclude(self._tracker, False) if wait else self._tracker.shut()
 
     def __exit__(self, kind: object, why: BaseException | None, trace: object) -> None:
+        if not isinstance(why, KeyboardInterrupt):
+            return Executor.shutdown(self)
         self._tracker.is_shut = True
-        conclude(self._tracker, isinstance(why, KeyboardInterrupt))
+        conclude(self._tracker, True)
 
     def _use_pool(self, sender: Sender, size: int | None, initializer: object, idle_timeout: Time | None) -> None:
         if self._is_kept and initializer:
