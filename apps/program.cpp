@@ -36,8 +36,7 @@ void open_standard_descriptors() {
       open("/dev/null", useless[fd]);
 }
 
-/// Skips the destructors of the actor system, which wait for a peer that may
-/// hang.
+/// Skips the static destructors, because detached threads may still be running.
 [[noreturn]] void exit_at_once(int code) {
   std::fflush(nullptr);
   std::_Exit(code);

@@ -3,12 +3,8 @@
 
 #include "apps/client/client.hpp"
 
-#include "apps/client/client_link.hpp"
-#include "apps/client/secure_link.hpp"
+#include "apps/client/client_dial.hpp"
 #include "config/node/values.hpp"
-
-#include <caf/actor_system.hpp>
-#include <caf/send.hpp>
 
 #include <pwd.h>
 #include <unistd.h>
@@ -25,11 +21,11 @@ using time_point = clock::time_point;
 
 namespace {
 
-/// How long `probe` looks for a listener before CAF dials.
-constexpr auto probe_timeout = milliseconds{2'000};
+/// How long one attempt to reach a manager waits.
+constexpr dial_timeouts usual_dial{milliseconds{2'000}, milliseconds{2'000}};
 
 /// The same while there are managers that have not been tried.
-constexpr auto first_probe_timeout = milliseconds{300};
+constexpr dial_timeouts first_dial{milliseconds{300}, milliseconds{500}};
 
 /// Pauses between attempts, doubling from the first to the last.
 constexpr auto first_pause = milliseconds{50};
@@ -69,7 +65,7 @@ std::string user_at_host() {
 
 class client::call {
 public:
-  std::shared_ptr<const proto::Request> request;
+  proto::Request request;
 
   /// It was sent at least once.
   bool sent = false;
@@ -89,14 +85,6 @@ struct client::impl {
 
   // -- modifiers --------------------------------------------------------------
 
-  void start() {
-    if (system)
-      return;
-    config = std::make_unique<client_system_config>();
-    system = std::make_unique<caf::actor_system>(*config);
-    link = system->spawn(client_link, to_string(target));
-  }
-
   /// Tries once. A refusal is final only when all managers have had their turn:
   /// one of them may be on this machine, and need no credential.
   result<> connect_once(time_point deadline) {
@@ -109,38 +97,18 @@ struct client::impl {
     return up;
   }
 
-  /// CAF cannot cancel a dial: the next try waits for a pending one, until the
-  /// kernel gives up on a peer that is gone.
   result<> dial(time_point deadline) {
     auto left = std::chrono::ceil<milliseconds>(deadline - clock::now());
     auto is_first = !options.others.empty() && misses <= options.others.size();
-    auto host = probe(
-      target, std::min(left, is_first ? first_probe_timeout : probe_timeout));
-    misses = host ? 0 : misses + 1;
-    if (!host)
-      return host.error();
-    auto found = dial_securely(options, target, host.value());
+    auto limits = is_first ? first_dial : usual_dial;
+    auto found = dial_node(
+      options, target,
+      {std::min(left, limits.connect), std::min(left, limits.plain_handshake)});
+    misses = found ? 0 : misses + 1;
     if (!found)
       return found.error();
-    secure = std::move(found.value());
-    if (secure)
-      return ok();
-    start();
-    if (!dialled) {
-      auto x = std::make_shared<link_dial>();
-      x->address = to_string(target);
-      x->host = host.value();
-      x->port = target.port;
-      dialled = x->answer.get_future();
-      caf::anon_send(link, std::move(x));
-    }
-    if (!arrived(*dialled, deadline))
-      return error{ec::unreachable,
-                   "no cluster reached at " + to_string(target)
-                     + ": something is listening there, but does not answer"};
-    auto outcome = dialled->get();
-    dialled.reset();
-    return outcome;
+    link = std::move(found.value());
+    return ok();
   }
 
   /// Switches to the next known manager.
@@ -162,14 +130,8 @@ struct client::impl {
   }
 
   void send(call& x) {
-    auto s = std::make_shared<link_sending>();
-    s->request = x.request;
-    x.answer = s->answer.get_future();
+    x.answer = link->send(x.request);
     x.sent = true;
-    if (secure)
-      secure->send(s);
-    else
-      caf::anon_send(link, std::move(s));
   }
 
   /// Returns the deadline for retries that start now. All failures before the
@@ -206,7 +168,7 @@ struct client::impl {
       connected = reply.error().code != ec::unreachable;
       return reply.error();
     }
-    if (auto problem = passing_problem(reply, *x.request))
+    if (auto problem = passing_problem(reply, x.request))
       follow(*problem);
     else
       answered = true;
@@ -221,7 +183,7 @@ struct client::impl {
       connected = false;
       if (left == 0)
         break;
-      connected = dial(clock::now() + probe_timeout).has_value();
+      connected = dial(clock::now() + usual_dial.connect).has_value();
       auto reply = connected ? attempt(x, std::nullopt) : error{};
       if (reply && !reply.value().has_error() && !reply.value().is_cut_off())
         return std::move(reply.value());
@@ -238,22 +200,14 @@ struct client::impl {
   size_t turn = 0;
   /// Number of dials that were refused since the last connection.
   size_t refusals = 0;
-  /// Number of probes that have failed in a row.
+  /// Number of dials that have failed in a row.
   size_t misses = 0;
   trouble_listener on_trouble;
   std::optional<time_point> first_try;
   /// Somebody has answered at least once.
   bool answered = false;
   bool connected = false;
-  std::optional<std::future<result<>>> dialled;
-
-  /// Takes the place of *link* if the node has TLS.
-  std::unique_ptr<secure_link> secure;
-
-  // Ordered by dependency: the system is destroyed before its config.
-  std::unique_ptr<client_system_config> config;
-  std::unique_ptr<caf::actor_system> system;
-  caf::actor link;
+  std::unique_ptr<client_link> link;
 };
 
 client::client(client_options options)
@@ -261,12 +215,7 @@ client::client(client_options options)
   // nop
 }
 
-client::~client() {
-  // The system waits for LINK, and for a pending connect.
-  if (impl_->link)
-    caf::anon_send_exit(impl_->link, caf::exit_reason::user_shutdown);
-  impl_->link = nullptr;
-}
+client::~client() = default;
 
 void client::on_trouble(trouble_listener f) {
   impl_->on_trouble = std::move(f);
@@ -301,7 +250,7 @@ client::call_ptr client::begin(proto::Request request) {
   auto x = std::make_shared<call>();
   request.set_by(impl_->options.by);
   request.set_task_token(impl_->options.task_token);
-  x->request = std::make_shared<const proto::Request>(std::move(request));
+  x->request = std::move(request);
   if (impl_->connected)
     impl_->send(*x);
   return x;
@@ -316,7 +265,7 @@ result<proto::Reply> client::ask(proto::Request request) {
       reply = std::move(*better);
   if (reply)
     std::this_thread::sleep_for(
-      pause_after(*x->request, reply.value(), clock::now() - asked));
+      pause_after(x->request, reply.value(), clock::now() - asked));
   return reply;
 }
 
@@ -330,10 +279,10 @@ result<proto::Reply> client::finish(const call_ptr& x) {
     if (!deadline && !self.connected)
       deadline = self.patience_ends();
     auto reply = self.attempt(*x, deadline);
-    auto problem = passing_problem(reply, *x->request);
-    if (problem && was_untouched(*x->request, *problem))
+    auto problem = passing_problem(reply, x->request);
+    if (problem && was_untouched(x->request, *problem))
       x->sent = false;
-    if (!problem || (x->sent && !is_repeatable(*x->request)))
+    if (!problem || (x->sent && !is_repeatable(x->request)))
       return reply;
     if (!deadline)
       deadline = self.patience_ends();
@@ -342,8 +291,8 @@ result<proto::Reply> client::finish(const call_ptr& x) {
         return reply;
       // A refusal says more than an unreachable manager; but the request may
       // have taken effect since.
-      if (x->sent && !changes_nothing(*x->request))
-        return *passing_refusal(*refusal, *x->request);
+      if (x->sent && !changes_nothing(x->request))
+        return *passing_refusal(*refusal, x->request);
       return std::move(*refusal);
     }
     if (self.on_trouble)

@@ -82,8 +82,7 @@ public:
 
   client& operator=(const client&) = delete;
 
-  /// Disconnects. If CAF is stuck in a connect, its threads are abandoned until
-  /// the process ends.
+  /// Disconnects.
   ~client();
 
   // -- modifiers --------------------------------------------------------------
@@ -119,8 +118,7 @@ private:
   std::unique_ptr<impl> impl_;
 };
 
-/// Checks whether anybody listens at *address*, without CAF, whose own connect
-/// can block for minutes.
+/// Checks whether anybody listens at *address*.
 /// @returns The numeric address, or `unreachable` with the reason.
 result<std::string> probe(const host_port& address,
                           std::chrono::milliseconds timeout);

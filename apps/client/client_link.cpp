@@ -3,144 +3,144 @@
 
 #include "apps/client/client_link.hpp"
 
+#include "actors/links/guarded_scribe.hpp"
 #include "actors/links/middleman.hpp"
 
-#include <caf/actor_system.hpp>
-#include <caf/io/middleman.hpp>
-#include <caf/send.hpp>
+#include <poll.h>
+#include <sys/eventfd.h>
 
-#include <chrono>
+#include <array>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-/// Only for peers that went away after `probe` found them.
-constexpr auto connect_timeout = std::chrono::milliseconds{2'000};
+/// Returns whether a socket is still usable after a step with outcome *x*.
+result<> check_still_open(tls::progress x) {
+  if (x == tls::progress::closed || x == tls::progress::failed)
+    return error{ec::unreachable, "the program there is not a Coppice "
+                                  "manager, or it just stopped"};
+  return ok();
+}
 
 } // namespace
 
-void client_link_state::on_dial(link_dial_ptr x) {
-  address = x->address;
-  self
-    ->request(middleman, caf::infinite, caf::connect_atom::value, x->host,
-              x->port)
-    .then(
-      [this, x](const caf::node_id&, caf::strong_actor_ptr& peer,
-                const std::set<std::string>& interface) {
-        on_connected(x, std::move(peer), interface);
-      },
-      [this, x](const caf::error& err) {
-        x->answer.set_value(connect_failure(err));
-      });
+client_link::client_link(tls::link line, std::unique_ptr<link_codec> codec,
+                         std::string address)
+  : line_(std::move(line)),
+    address_(std::move(address)),
+    wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+    codec_(std::move(codec)) {
+  line_.io.read_ahead();
 }
 
-void client_link_state::on_connected(const link_dial_ptr& x,
-                                     caf::strong_actor_ptr peer,
-                                     const std::set<std::string>& interface) {
-  if (!peer || !self->system().assignable<api_actor>(interface)) {
-    x->answer.set_value(
-      no_cluster(ec::protocol_violation, "the node there is not a manager"));
+result<std::unique_ptr<client_link>>
+client_link::open(tls::link line, std::unique_ptr<link_codec> codec,
+                  std::string address, tls::deadline end) {
+  std::unique_ptr<client_link> out{
+    new client_link{std::move(line), std::move(codec), std::move(address)}};
+  while (!out->codec_->is_ready()) {
+    if (auto sent = out->write(); !sent)
+      return sent.error();
+    out->await_work();
+    if (auto received = out->read(); !received)
+      return received.error();
+    if (!out->codec_->is_ready() && tls::deadline::clock::now() >= end)
+      return error{ec::unreachable,
+                   "something is listening there, but does not answer"};
+  }
+  out->thread_ = std::thread{&client_link::run, out.get()};
+  return out;
+}
+
+client_link::~client_link() {
+  if (!thread_.joinable())
     return;
+  {
+    std::lock_guard guard{mutex_};
+    is_closed_ = true;
   }
-  // The previous manager may never answer its pending requests.
-  if (api) {
-    self->demonitor(api.address());
-    on_down();
+  ::eventfd_write(wake_.get(), 1);
+  thread_.join();
+}
+
+std::future<result<proto::Reply>> client_link::send(const proto::Request& x) {
+  std::promise<result<proto::Reply>> answer;
+  auto out = answer.get_future();
+  {
+    std::lock_guard guard{mutex_};
+    auto number = ++last_request_number_;
+    if (auto queued = is_closed_ ? result<>{lost()}
+                                 : codec_->send(number, x, net::link_time()))
+      open_.emplace(number, std::move(answer));
+    else
+      answer.set_value(queued.error());
   }
-  // A peer that came back has an equal handle, but only the new one works.
-  api = caf::actor_cast<api_actor>(std::move(peer));
-  self->monitor(api);
-  x->answer.set_value(ok());
+  ::eventfd_write(wake_.get(), 1);
+  return out;
 }
 
-void client_link_state::on_sending(link_sending_ptr x) {
-  if (!api) {
-    x->answer.set_value(lost());
-    return;
+void client_link::run() {
+  // Read before checking the timeout: this process may have been suspended.
+  while (read() && write()
+         && tls::deadline::clock::now() - heard_ < net::liveness{}.timeout)
+    await_work();
+  std::lock_guard guard{mutex_};
+  is_closed_ = true;
+  for (auto& [number, answer] : std::exchange(open_, {}))
+    answer.set_value(lost());
+}
+
+void client_link::await_work() {
+  short events = written_ < output_.size() ? POLLIN | POLLOUT : POLLIN;
+  std::array<pollfd, 2> fds{
+    {{line_.socket.get(), events, 0}, {wake_.get(), POLLIN, 0}}};
+  ::poll(fds.data(), fds.size(), 250);
+  if (eventfd_t ignored = 0; fds[1].revents != 0)
+    ::eventfd_read(wake_.get(), &ignored);
+}
+
+result<> client_link::write() {
+  for (size_t n = 0;; written_ += std::exchange(n, 0)) {
+    std::unique_lock guard{mutex_};
+    if (is_closed_)
+      return lost();
+    if (written_ == output_.size()) {
+      output_ = codec_->take_output(net::link_time());
+      written_ = 0;
+    }
+    guard.unlock();
+    if (output_.empty())
+      return ok();
+    auto state
+      = line_.io.write(output_.data() + written_, output_.size() - written_, n);
+    if (state != tls::progress::done)
+      return check_still_open(state);
   }
-  pending.insert(x);
-  self->request(api, caf::infinite, *x->request)
-    .then(
-      [this, x](proto::Reply& reply) {
-        if (pending.erase(x) != 0)
-          x->answer.set_value(std::move(reply));
-      },
-      [this, x](const caf::error& err) {
-        if (pending.erase(x) == 0)
-          return;
-        if (err == caf::sec::request_receiver_down)
-          x->answer.set_value(lost());
-        else
-          x->answer.set_value(error{ec::protocol_violation,
-                                    "the node does not understand the request: "
-                                      + self->system().render(err)});
-      });
 }
 
-void client_link_state::on_down() {
-  api = nullptr;
-  for (auto& x : pending)
-    x->answer.set_value(lost());
-  pending.clear();
+result<> client_link::read() {
+  std::array<char, 16'384> bytes;
+  for (std::vector<link_codec::answer> answers;; answers.clear()) {
+    size_t n = 0;
+    auto state = line_.io.read(bytes.data(), bytes.size(), n);
+    if (state != tls::progress::done)
+      return check_still_open(state);
+    heard_ = tls::deadline::clock::now();
+    std::lock_guard guard{mutex_};
+    auto okay = codec_->receive({bytes.data(), n}, net::link_time(), answers);
+    for (auto& [number, reply] : answers)
+      if (auto x = open_.extract(number))
+        x.mapped().set_value(std::move(reply));
+    if (!okay)
+      return okay;
+  }
 }
 
-error client_link_state::no_cluster(ec code, const std::string& why) const {
-  return {code, "no cluster reached at " + address + ": " + why};
-}
-
-error client_link_state::lost() const {
-  return no_cluster(ec::unreachable, "the connection was lost");
-}
-
-error client_link_state::connect_failure(const caf::error& x) const {
-  auto why = tls_refusal->with([](auto& y) { return std::exchange(y, {}); });
-  if (!why.empty())
-    return no_cluster(ec::protocol_violation, why);
-  if (x == caf::sec::incompatible_application_ids)
-    return no_cluster(ec::protocol_violation,
-                      "the program there speaks another version of Coppice's "
-                      "protocol than this client, "
-                        + std::string{app_identifier});
-  if (x == caf::sec::cannot_connect_to_node)
-    return no_cluster(ec::unreachable, "nothing is listening there");
-  // CAF also closes an unanswered connection at its next heartbeat.
-  return no_cluster(ec::unreachable,
-                    "the program there is not a Coppice manager, or it just "
-                    "stopped or does not answer");
-}
-
-caf::behavior client_link(caf::stateful_actor<client_link_state>* self,
-                          std::string address) {
-  auto note = [to = self->state.tls_refusal](auto&, const std::string& why) {
-    to->with([&](auto& x) { x = why; });
-  };
-  auto middleman
-    = net::spawn_middleman(self->system(), connect_timeout, {nullptr, note});
-  self->state.middleman = middleman;
-  // A middleman ignores all exit reasons but this one.
-  self->attach_functor(
-    [middleman] { caf::anon_send_exit(middleman, caf::exit_reason::kill); });
-  self->state.address = std::move(address);
-  self->set_down_handler([self](const caf::down_msg& x) {
-    if (x.source == self->state.api)
-      self->state.on_down();
-  });
-  return {
-    [self](link_dial_ptr x) { self->state.on_dial(std::move(x)); },
-    [self](link_sending_ptr x) { self->state.on_sending(std::move(x)); },
-  };
-}
-
-client_system_config::client_system_config() {
-  add_message_types<caf::id_block::coppice>();
-  load<caf::io::middleman>();
-  set("scheduler.max-threads", 2);
-  // The default policy keeps an idle client's threads busy looking for work to
-  // steal.
-  set("scheduler.policy", caf::atom("sharing"));
-  net::configure(*this, {});
+error client_link::lost() const {
+  return {ec::unreachable,
+          "no cluster reached at " + address_ + ": the connection was lost"};
 }
 
 } // namespace coppice

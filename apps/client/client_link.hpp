@@ -3,103 +3,75 @@
 
 #pragma once
 
-#include "actors/messages.hpp"
-#include "runtime/error.hpp"
-#include "runtime/guarded.hpp"
-
-#include <caf/actor_system_config.hpp>
-#include <caf/allowed_unsafe_message_type.hpp>
-#include <caf/event_based_actor.hpp>
-#include <caf/io/middleman_actor.hpp>
-#include <caf/stateful_actor.hpp>
+#include "apps/client/link_codec.hpp"
+#include "tls/dial.hpp"
 
 #include <future>
+#include <map>
 #include <memory>
-#include <set>
+#include <mutex>
 #include <string>
+#include <thread>
 
 namespace coppice {
 
-/// One attempt to connect.
-struct link_dial {
-  /// Address as the user wrote it, for messages.
-  std::string address;
-  /// Numeric address.
-  std::string host;
-  uint16_t port = 0;
-  std::promise<result<>> answer;
-};
+/// The client's end of a connection. Its thread fails all open requests when
+/// the node hangs up or falls silent.
+class client_link {
+public:
+  /// Completes the handshake of *codec* by *end*, and starts the thread.
+  /// @param address The node's address, for the errors of `send`.
+  /// @returns `unreachable` if another try may work, or `protocol_violation`.
+  static result<std::unique_ptr<client_link>>
+  open(tls::link line, std::unique_ptr<link_codec> codec, std::string address,
+       tls::deadline end);
 
-/// One transmission of a request. LINK fulfils the promise, but the client may
-/// have stopped waiting by then.
-struct link_sending {
-  std::shared_ptr<const proto::Request> request;
-  std::promise<result<proto::Reply>> answer;
-};
+  ~client_link();
 
-using link_dial_ptr = std::shared_ptr<link_dial>;
+  client_link(const client_link&) = delete;
 
-using link_sending_ptr = std::shared_ptr<link_sending>;
+  client_link& operator=(const client_link&) = delete;
 
-/// The state of LINK.
-struct client_link_state {
-  // -- constructors, destructors, and assignment operators --------------------
+  /// Sends a request. The caller may stop waiting for the answer at any time.
+  std::future<result<proto::Reply>> send(const proto::Request& x);
 
-  explicit client_link_state(caf::event_based_actor* selfptr) : self(selfptr) {}
+private:
+  client_link(tls::link line, std::unique_ptr<link_codec> codec,
+              std::string address);
 
-  // -- handlers ---------------------------------------------------------------
+  void run();
 
-  void on_dial(link_dial_ptr x);
+  /// Waits until there is something to read or write, but not for long.
+  void await_work();
 
-  void on_connected(const link_dial_ptr& x, caf::strong_actor_ptr peer,
-                    const std::set<std::string>& interface);
+  // Each returns an error if the connection has ended.
 
-  void on_sending(link_sending_ptr x);
+  result<> write();
 
-  void on_down();
+  result<> read();
 
-  // -- errors -----------------------------------------------------------------
-
-  error no_cluster(ec code, const std::string& why) const;
-
+  /// Returns the error for a lost connection.
   error lost() const;
 
-  /// Explains why CAF could not connect.
-  error connect_failure(const caf::error& x) const;
+  tls::link line_;
+  std::string address_;
+  /// Readable when there is something to write, or the thread must end.
+  unique_fd wake_;
+  /// When data last arrived from the node.
+  tls::deadline heard_ = tls::deadline::clock::now();
+  /// The bytes being sent; the first `written_` of them are already written.
+  std::string output_;
+  size_t written_ = 0;
 
-  // -- member variables -------------------------------------------------------
+  /// Guards the members below.
+  std::mutex mutex_;
+  std::unique_ptr<link_codec> codec_;
+  /// Requests that await a reply, by number.
+  std::map<uint64_t, std::promise<result<proto::Reply>>> open_;
+  uint64_t last_request_number_ = 0;
+  bool is_closed_ = false;
 
-  static constexpr const char* name = "client_link";
-
-  caf::event_based_actor* self;
-
-  std::string address;
-
-  caf::io::middleman_actor middleman;
-
-  /// Why the last dial has failed, if the node wants TLS.
-  std::shared_ptr<guarded<std::string>> tls_refusal
-    = std::make_shared<guarded<std::string>>();
-
-  api_actor api;
-
-  std::set<link_sending_ptr> pending;
-};
-
-/// The client's end of the connection to a manager. CAF 0.17 never answers a
-/// request whose connection is lost, so LINK monitors the peer and fails
-/// pending requests itself. It has no deadlines; the client's thread does.
-/// @param address The first manager's, as the user wrote it, for messages.
-caf::behavior client_link(caf::stateful_actor<client_link_state>* self,
-                          std::string address);
-
-/// The configuration of a client's actor system: few threads, a connection that
-/// detects silence, and no config file.
-struct client_system_config : caf::actor_system_config {
-  client_system_config();
+  std::thread thread_;
 };
 
 } // namespace coppice
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::link_dial_ptr)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::link_sending_ptr)

@@ -207,8 +207,8 @@ exit_code run_invocation(const invocation& x, const std::string& hint) {
     ctx.complain("cannot write the output");
     code = exit_code::usage;
   }
-  // CAF joins its threads, and one may hang in a connect. Nothing is lost: all
-  // requests were answered or given up.
+  // Other threads may still run, such as one that waits for a name server.
+  // Nothing is lost: all requests were answered or given up.
   std::cerr.flush();
   std::_Exit(static_cast<int>(code));
 }

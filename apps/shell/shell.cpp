@@ -56,9 +56,7 @@ bool contains(const Names& names, std::string_view x) {
 /// `coppice` can, Ctrl-C ends only the command, and nothing of it remains.
 class shell {
 public:
-  explicit shell(context& ctx)
-    : ctx_(ctx),
-      asker_(*new client{quick(ctx.connection())}) {
+  explicit shell(context& ctx) : ctx_(ctx), asker_(quick(ctx.connection())) {
     auto& x = ctx.connection();
     auto addresses = to_string(x.address);
     for (auto& other : x.others)
@@ -295,9 +293,8 @@ private:
   }
 
   context& ctx_;
-  /// For completion. Never destroyed: CAF would wait for peers that may hang,
-  /// and the process is about to end.
-  client& asker_;
+  /// For completion.
+  client asker_;
   std::string program_;
   /// The current part, as an absolute path; empty: the node that answers.
   std::string place_;

@@ -108,8 +108,7 @@ bool is_slurm_command(std::string_view name) {
 
 int run_slurm_command(const std::vector<std::string>& args) {
   auto name = args.empty() ? "" : args[0];
-  // Never destroyed: the threads of its client may hang in a connect.
-  static auto& self = *new session{is_slurm_command(name) ? name : "coppice"};
+  session self{is_slurm_command(name) ? name : "coppice"};
   auto code
     = dispatch(self, name, {args.begin() + (args.empty() ? 0 : 1), args.end()});
   if (!std::cout.flush())

@@ -3,10 +3,11 @@
 
 #pragma once
 
+#include "actors/links/middleman.hpp"
 #include "actors/messages.hpp"
-#include "apps/client/client_link.hpp"
 
 #include <caf/actor_system.hpp>
+#include <caf/actor_system_config.hpp>
 #include <caf/io/middleman.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -43,6 +44,12 @@ public:
   /// @param port 0 picks a free one.
   explicit fake_node(fake_answer answer, uint16_t port = 0,
                      const std::string& protocol = app_identifier) {
+    config_.add_message_types<caf::id_block::coppice>();
+    config_.load<caf::io::middleman>();
+    config_.set("scheduler.max-threads", 2);
+    // The default policy keeps idle threads busy looking for work to steal.
+    config_.set("scheduler.policy", caf::atom("sharing"));
+    net::configure(config_, {});
     config_.set("middleman.app-identifiers",
                 std::vector<std::string>{protocol});
     system_ = std::make_unique<caf::actor_system>(config_);
@@ -68,8 +75,12 @@ public:
     return port_;
   }
 
+  caf::actor_system& system() {
+    return *system_;
+  }
+
 private:
-  client_system_config config_;
+  caf::actor_system_config config_;
   std::unique_ptr<caf::actor_system> system_;
   api_actor api_;
   uint16_t port_ = 0;

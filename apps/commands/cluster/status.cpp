@@ -27,9 +27,7 @@ client_options hasty(client_options x) {
 }
 
 exit_code show_status(context& ctx, bool json, bool checks) {
-  // Never destroyed: CAF would wait for peers that may hang, and the process is
-  // about to end.
-  auto& asker = *new client{hasty(ctx.connection())};
+  client asker{hasty(ctx.connection())};
   survey all{now_ms()};
   for (auto open = all.questions(); !open.empty(); open = all.questions()) {
     for (auto& question : open) {

@@ -3,6 +3,7 @@
 
 #include "apps/client/client.hpp"
 
+#include "apps/client/basp_codec.hpp"
 #include "tests/apps/fake_node.hpp"
 
 #include <caf/test/dsl.hpp>
@@ -115,6 +116,29 @@ error failure(client& x) {
   return reply.error();
 }
 
+/// Publishes another actor of *node* as if it were a manager's DIRECTORY, and
+/// ends it with the test.
+class published_actor {
+public:
+  template <class F>
+  published_actor(fake_node& node, F behavior) {
+    auto x = node.system().spawn(behavior, 0);
+    actor_ = caf::actor_cast<caf::actor>(x);
+    auto bound = node.system().middleman().publish(x, 0, "127.0.0.1");
+    CAF_REQUIRE(bound);
+    port = *bound;
+  }
+
+  ~published_actor() {
+    caf::anon_send_exit(actor_, caf::exit_reason::kill);
+  }
+
+  uint16_t port = 0;
+
+private:
+  caf::actor actor_;
+};
+
 } // namespace
 
 CAF_TEST(an answer arrives) {
@@ -192,6 +216,118 @@ CAF_TEST(a node of another protocol version) {
   auto why = failure(x);
   CAF_CHECK(why.code == ec::protocol_violation);
   CAF_CHECK(why.message.find("another version") != std::string::npos);
+}
+
+CAF_TEST(an actor system that is no manager) {
+  fake_node node{always("n1")};
+  published_actor other{node, [](caf::event_based_actor*, int) {
+                          return caf::behavior{[](int32_t) {}};
+                        }};
+  client x{quick(other.port)};
+  auto why = failure(x);
+  CAF_CHECK(why.code == ec::protocol_violation);
+  CAF_CHECK(why.message.find("is not a manager") != std::string::npos);
+}
+
+CAF_TEST(a node that wants TLS) {
+  rude_server server{std::string{"\x15\3\3"} + std::string(29, '\2')};
+  client x{quick(server.port())};
+  auto why = failure(x);
+  CAF_CHECK(why.code == ec::protocol_violation);
+  CAF_CHECK(why.message.find("accepts only TLS") != std::string::npos);
+}
+
+CAF_TEST(a manager that never greets is left for the next one) {
+  rude_server frozen{""};
+  fake_node node{always("n2")};
+  auto options = quick(frozen.port());
+  options.patience = 30s;
+  options.others = {{"127.0.0.1", node.port()}};
+  client x{options};
+  auto reply = x.ask(nodes_request());
+  CAF_REQUIRE(reply);
+  CAF_CHECK_EQUAL(reply.value().nodes().nodes(0).name(), "n2");
+}
+
+CAF_TEST(an error of CAF fails only its own request) {
+  fake_node node{always("n1")};
+  published_actor api{
+    node, [](api_actor::pointer, int) -> api_actor::behavior_type {
+      return {[](const proto::Request& x) -> caf::result<proto::Reply> {
+        if (x.has_nodes())
+          return caf::make_error(caf::sec::unexpected_message, "and why");
+        return nodes_reply("n1");
+      }};
+    }};
+  client x{quick(api.port)};
+  auto why = failure(x);
+  CAF_CHECK(why.code == ec::protocol_violation);
+  CAF_CHECK(why.message.find("does not understand") != std::string::npos);
+  CAF_CHECK(x.ask(proto::Request{}));
+}
+
+CAF_TEST(the end of the directory is noticed while the connection stays up) {
+  fake_node node{always("n1")};
+  published_actor api{
+    node, [](api_actor::pointer self, int) -> api_actor::behavior_type {
+      return {[self](const proto::Request&) {
+        self->quit();
+        return self->make_response_promise<proto::Reply>();
+      }};
+    }};
+  client x{quick(api.port)};
+  proto::Request stop;
+  stop.mutable_stop();
+  auto reply = x.ask(stop);
+  CAF_REQUIRE(!reply);
+  CAF_CHECK(reply.error().code == ec::unreachable);
+}
+
+CAF_TEST(an answer from another node is passed on) {
+  fake_node leader{always("leader")};
+  fake_node node{always("n1")};
+  auto remote = node.system().middleman().remote_actor<api_actor>(
+    "127.0.0.1", leader.port());
+  CAF_REQUIRE(remote);
+  published_actor api{
+    node,
+    [to = *remote](api_actor::pointer self, int) -> api_actor::behavior_type {
+      return {[self, to](proto::Request& x) {
+        return self->delegate(to, std::move(x));
+      }};
+    }};
+  client x{quick(api.port)};
+  auto reply = x.ask(nodes_request());
+  CAF_REQUIRE(reply);
+  CAF_CHECK_EQUAL(reply.value().nodes().nodes(0).name(), "leader");
+}
+
+CAF_TEST(requests and answers of any size arrive whole) {
+  fake_node node{
+    [](const proto::Request& x) { return nodes_reply(x.list().after()); }};
+  client x{quick(node.port())};
+  // CAF writes a length in groups of seven bits.
+  for (size_t size : {0, 1, 100, 128, 16'384, 3'000'000}) {
+    proto::Request request;
+    request.mutable_list()->set_after(std::string(size, 'x'));
+    auto reply = x.ask(request);
+    CAF_REQUIRE(reply);
+    CAF_CHECK(reply.value().nodes().nodes(0).name() == request.list().after());
+  }
+}
+
+CAF_TEST(an idle connection sends heartbeats) {
+  basp_codec codec{{app_identifier, {}, 500ms}, 1s};
+  auto kind_sent_at = [&](link_codec::time now) {
+    auto bytes = codec.take_output(now);
+    return bytes.empty() ? net::frame_kind::invalid
+                         : net::frame_header::read(bytes).kind;
+  };
+  CAF_CHECK(kind_sent_at(1s) == net::frame_kind::client_handshake);
+  CAF_CHECK(kind_sent_at(1'499ms) == net::frame_kind::invalid);
+  CAF_CHECK(kind_sent_at(1'500ms) == net::frame_kind::heartbeat);
+  CAF_CHECK(kind_sent_at(1'999ms) == net::frame_kind::invalid);
+  CAF_CHECK(kind_sent_at(2s) == net::frame_kind::heartbeat);
 }
 
 CAF_TEST(a node that lives but does not answer) {
