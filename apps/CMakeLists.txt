@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp")
-list(FILTER sources EXCLUDE REGEX "/main.cpp$")
+list(FILTER sources EXCLUDE REGEX "/main.cpp$|/apps/startup/")
 
 # A node carries the reporter within itself. Sanitizers cannot be static.
 add_executable(coppice_reporter reporter/main.cpp)
@@ -41,16 +41,9 @@ target_compile_definitions(coppice_apps PRIVATE COPPICE_VERSION="${PROJECT_VERSI
 
 if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/main.cpp")
   add_executable(coppice main.cpp)
-  # Resolving the symbols of shared C++ libraries is half of a client's start.
-  # These archives come first, so their shared versions are not needed.
-  foreach(name protobuf yaml-cpp boost_program_options)
-    find_library(COPPICE_${name}_ARCHIVE NAMES lib${name}.a)
-    if(COPPICE_${name}_ARCHIVE AND NOT COPPICE_SANITIZE)
-      target_link_libraries(coppice PRIVATE
-        "$<LINK_LIBRARY:WHOLE_ARCHIVE,${COPPICE_${name}_ARCHIVE}>")
-    endif()
-  endforeach()
-  target_link_options(coppice PRIVATE LINKER:--as-needed)
+  if(NOT COPPICE_SANITIZE)
+    include(startup/FastStart.cmake)
+  endif()
   target_link_libraries(coppice PRIVATE coppice::apps)
   set_target_properties(coppice PROPERTIES RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 endif()

@@ -14,6 +14,7 @@
 
 #include <fcntl.h>
 #include <google/protobuf/stubs/logging.h>
+#include <openssl/crypto.h>
 
 #include <cstdio>
 #include <cstdlib>
@@ -57,11 +58,15 @@ int run_program(int argc, char** argv, node_code code) {
   }
   if (word == "slurm")
     exit_at_once(slurm::run_slurm_command({argv + 2, argv + argc}));
-  if (word == "node")
+  if (word == "node") {
+    // OpenSSL may be loaded by its first call. A node must not find out later
+    // that this fails.
+    OpenSSL_version_num();
     return run_below_init([&] {
       return run_node_command({find_program(argv[0]), {argv + 2, argv + argc}},
                               std::move(code));
     });
+  }
   if (word == launcher_word)
     return run_launcher_command({argv + 2, argv + argc});
   if (word == "restore")

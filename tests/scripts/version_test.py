@@ -6,7 +6,9 @@
 version_test.py BINARY BUILD_FOLDER
 """
 
+import os
 import pathlib
+import platform
 import subprocess
 import sys
 import tempfile
@@ -53,6 +55,19 @@ class VersionTest(unittest.TestCase):
         calls = output("nm", "--undefined-only", f"{BUILD}/apps/libcoppice_apps.a")
         self.assertIn("__stack_chk_fail", calls)
         self.assertRegex(calls, r"printf_chk")
+
+    def test_openssl_is_loaded_by_its_first_call(self):
+        with tempfile.TemporaryDirectory() as name:
+            pathlib.Path(name, "libssl.so.3").touch()
+            broken = {"env": {**os.environ, "LD_LIBRARY_PATH": name}, "capture_output": True, "text": True}
+            version = subprocess.run([BINARY, "--version"], **broken)
+            node = subprocess.run([BINARY, "node", "--help"], **broken)
+        self.assertEqual(version.returncode, 0 if platform.machine() == "x86_64" else 127)
+        self.assertEqual(node.returncode, 127)
+        self.assertRegex(node.stderr, r"\A.*libssl.so.3.*\n\Z")
+
+    def test_other_libraries_cannot_bind_to_the_stubs_of_openssl(self):
+        self.assertNotIn(" SSL_new", output("nm", "--dynamic", "--defined-only", BINARY))
 
 
 unittest.main(argv=sys.argv[:1])
