@@ -12,7 +12,8 @@ set(sanitizers -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
   -fno-sanitize=vptr,function)
 set(libraries)
 foreach(library coppice_config coppice_tls coppice_files coppice_runtime coppice_proto protobuf::libprotobuf
-    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options yaml-cpp)
+    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options yaml-cpp
+    caf::core)
   list(APPEND libraries "$<TARGET_FILE:${library}>")
 endforeach()
 
@@ -54,6 +55,7 @@ function(coppice_add_fuzzer name)
   set_tests_properties(soak.${name} PROPERTIES LABELS soak TIMEOUT 600)
 endfunction()
 
+coppice_add_fuzzer(basp RUNS 5000 SOURCES apps/client/basp_codec.cpp runtime/link/sliced_link.cpp)
 coppice_add_fuzzer(condition RUNS 10000
   SOURCES runtime/flow/condition.cpp runtime/flow/decimal.cpp)
 coppice_add_fuzzer(manifest RUNS 20000 SOURCES runtime/files/*.cpp)
