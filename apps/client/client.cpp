@@ -225,6 +225,10 @@ const client_options& client::options() const noexcept {
   return impl_->options;
 }
 
+const host_port& client::current_manager() const noexcept {
+  return impl_->target;
+}
+
 result<> client::connect() {
   auto& self = *impl_;
   if (self.connected)

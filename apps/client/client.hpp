@@ -112,6 +112,9 @@ public:
 
   const client_options& options() const noexcept;
 
+  /// Returns the manager that requests go to at the moment.
+  const host_port& current_manager() const noexcept;
+
 private:
   struct impl;
 

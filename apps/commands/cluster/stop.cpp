@@ -41,6 +41,8 @@ exit_code wait_until_gone(context& ctx, const std::string& name) {
   auto deadline = clock::now() + longest_stop;
   // Do not wait for an answer from the node that is being stopped.
   auto impatient = ctx.cluster().options();
+  // The manager that has answered may not be the first one in the list.
+  impatient.address = ctx.cluster().current_manager();
   impatient.patience = impatient.persistence = milliseconds{500};
   client others{impatient};
   while (clock::now() < deadline) {

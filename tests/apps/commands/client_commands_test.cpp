@@ -170,4 +170,23 @@ CAF_TEST(a list of tokens has no hashes) {
   CAF_CHECK(complains("no token x"));
 }
 
+CAF_TEST(stop waits for its node although the first manager is dead) {
+  std::atomic<int> polls{0};
+  test::fake_node second{[&polls](const proto::Request& x) {
+    proto::Reply reply;
+    if (x.has_nodes()) {
+      auto& worker = *reply.mutable_nodes()->add_nodes();
+      worker.set_name("w1");
+      worker.set_state(++polls < 3 ? "healthy" : "left");
+    }
+    return reply;
+  }};
+  node.reset();
+  // The fixture replaces the first address with its own.
+  auto managers = "127.0.0.1:1,127.0.0.1:" + std::to_string(second.port());
+  CAF_CHECK(run({"stop", "--wait", "w1", "-c", managers})
+            == exit_code::success);
+  CAF_CHECK_EQUAL(polls.load(), 3);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
