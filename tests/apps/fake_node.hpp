@@ -9,6 +9,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/io/middleman.hpp>
+#include <caf/logger.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -58,6 +59,9 @@ public:
     if (!bound)
       throw std::runtime_error("cannot publish");
     port_ = *bound;
+    // This thread holds a reference to the system's logger. If another thread
+    // destroyed the node, it would wait for that reference for ever.
+    caf::logger::set_current_actor_system(nullptr);
   }
 
   ~fake_node() {
