@@ -178,10 +178,9 @@ private:
 } // namespace
 
 CAF_TEST(no acknowledged file is lost while managers are replaced) {
-  auto* more = std::getenv("COPPICE_SEEDS");
   auto replacements = 0;
   auto uploads = 0;
-  for (auto seed : seeds(more ? static_cast<uint32_t>(std::stoul(more)) : 4)) {
+  for (auto seed : seeds(4)) {
     CAF_MESSAGE("seed " << seed);
     chunk_world world{seed};
     demand(world.run(300), "a file is lost with seed " + std::to_string(seed));
