@@ -69,9 +69,11 @@ result<proto::Reply> read_response(const std::string& types,
     return error{ec::protocol_violation, "the node sent an invalid reply"};
   if (caf::error{code, category} == caf::sec::request_receiver_down)
     return directory_down();
+  auto name = category == caf::atom("system")
+                ? to_string(static_cast<caf::sec>(code))
+                : to_string(category) + " error " + std::to_string(code);
   return error{ec::protocol_violation,
-               "the node does not understand the request: "
-                 + to_string(category) + " error " + std::to_string(code)};
+               "the node does not understand the request: " + name};
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "apps/client/client.hpp"
 
 #include "apps/client/basp_codec.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "tests/apps/fake_node.hpp"
 
 #include <caf/test/dsl.hpp>
@@ -262,7 +263,8 @@ CAF_TEST(an error of CAF fails only its own request) {
   client x{quick(api.port)};
   auto why = failure(x);
   CAF_CHECK(why.code == ec::protocol_violation);
-  CAF_CHECK(why.message.find("does not understand") != std::string::npos);
+  CAF_CHECK_EQUAL(why.message, "the node does not understand the request: "
+                               "unexpected_message");
   CAF_CHECK(x.ask(proto::Request{}));
 }
 
@@ -328,6 +330,28 @@ CAF_TEST(an idle connection sends heartbeats) {
   CAF_CHECK(kind_sent_at(1'500ms) == net::frame_kind::heartbeat);
   CAF_CHECK(kind_sent_at(1'999ms) == net::frame_kind::invalid);
   CAF_CHECK(kind_sent_at(2s) == net::frame_kind::heartbeat);
+}
+
+CAF_TEST(the query that a node sends to each new peer is answered) {
+  fake_node node{always("n1")};
+  auto line = connect_to_any(resolve_host("127.0.0.1", node.port()).value(),
+                             clock::now() + 20s);
+  auto fd = line.socket.get();
+  auto own_id = caf::make_node_id(1, std::string(40, '1'));
+  basp_codec codec{{app_identifier, *own_id, 1h}, 0s};
+  std::vector<link_codec::answer> answers;
+  // The client sends no request, so its only message is that answer.
+  for (auto out = codec.take_output(0s);
+       out.find("@strong_actor_ptr") == std::string::npos;
+       out = codec.take_output(0s)) {
+    static_cast<void>(send(fd, out.data(), out.size(), MSG_NOSIGNAL));
+    char bytes[4096];
+    pollfd input{fd, POLLIN, 0};
+    CAF_REQUIRE_EQUAL(poll(&input, 1, 20'000), 1);
+    auto n = read(fd, bytes, sizeof(bytes));
+    CAF_REQUIRE_GREATER(n, 0); // The node hangs up after a silence.
+    CAF_REQUIRE(codec.receive({bytes, static_cast<size_t>(n)}, 0s, answers));
+  }
 }
 
 CAF_TEST(a node that lives but does not answer) {
