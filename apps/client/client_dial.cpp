@@ -10,8 +10,8 @@
 #include "actors/links/middleman.hpp"
 #include "actors/messages.hpp"
 #include "apps/client/basp_codec.hpp"
+#include "apps/client/client_credential.hpp"
 #include "apps/client/frame_codec.hpp"
-#include "runtime/access/identity.hpp"
 #include "runtime/os/endpoints.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/wall_clock.hpp"
@@ -23,6 +23,7 @@
 
 #include <cerrno>
 #include <cstring>
+#include <optional>
 #include <random>
 #include <utility>
 
@@ -32,10 +33,6 @@ namespace {
 
 /// Time limit for one handshake, so that the client can try other managers.
 constexpr std::chrono::milliseconds client_handshake_timeout{2'000};
-
-/// How long a command waits for its credential to be renewed. After a timeout,
-/// the next command tries again.
-constexpr std::chrono::milliseconds client_renewal_timeout{1'000};
 
 error no_cluster_at(const host_port& target, const error& why) {
   return {why.code,
@@ -113,44 +110,6 @@ result<greeted_link> dial_with(const tls::credential& own, reached_node& node) {
   return await_greeting(std::move(fd.value()), std::move(io), node.target);
 }
 
-/// Renews a credential, and saves it.
-result<tls::credential> renew(client_link& link, const tls::credential& own,
-                              const std::filesystem::path& file) {
-  if (auto ready = tls::prepare_private_file(file); !ready)
-    return ready.error();
-  tls::renewal renewal{own, {}};
-  proto::Request request;
-  *request.mutable_renew() = renewal.request();
-  auto answer = link.send(request);
-  if (answer.wait_for(client_renewal_timeout) != std::future_status::ready)
-    return error{ec::unreachable, "the cluster does not answer"};
-  auto reply = answer.get();
-  if (!reply || reply.value().has_error())
-    return error{ec::unreachable, reply ? reply.value().error().message()
-                                        : reply.error().message};
-  auto next = renewal.finish(reply.value().renew().grant());
-  auto saved
-    = next ? tls::save_private_file(file, to_pem(next.value())) : next.error();
-  return saved ? next : saved.error();
-}
-
-result<tls::credential>
-load_client_credential(const std::filesystem::path& file) {
-  auto own = tls::load_credential(file);
-  if (!own)
-    return own;
-  auto usable = tls::check_dates(own.value().own.get(), wall_clock_ms());
-  if (is_node(own.value().holder()))
-    usable
-      = error{ec::invalid_argument,
-              "it is for " + describe(own.value().holder())
-                + "; a client needs its own ('coppice tls invite client')"};
-  if (!usable)
-    return error{ec::invalid_argument,
-                 file.string() + ": " + usable.error().message};
-  return own;
-}
-
 result<greeted_link> dial_with_file(const std::filesystem::path& file,
                                     reached_node& node) {
   auto own = load_client_credential(file);
@@ -160,7 +119,7 @@ result<greeted_link> dial_with_file(const std::filesystem::path& file,
   if (!x
       || !tls::needs_renewal(own.value(), x.value().greeting, wall_clock_ms()))
     return x;
-  auto next = renew(*x.value().link, own.value(), file);
+  auto next = renew_client_credential(*x.value().link, own.value(), file);
   // Connecting with the new credential confirms to the cluster that it is
   // saved.
   if (next)
@@ -213,19 +172,30 @@ link_result dial_with_basp(reached_node& node,
                            from_now(timeout));
 }
 
-link_result dial_without_credential(reached_node& node,
-                                    std::chrono::milliseconds timeout) {
+/// Returns nothing if the node has no local socket, or refuses this user there.
+std::optional<link_result> dial_local_socket(const reached_node& node) {
   auto local = tls::dial_beside(node.first.peer.host(), node.target.port);
   if (!local)
     return local.error();
-  if (local.value()) {
-    auto x = greet_locally(std::move(local.value()), node.target);
-    // A node that refuses this user may still accept BASP. If it did not
-    // answer, BASP would not help.
-    if (x || x.error().code == ec::unreachable)
-      return x;
-  }
-  return dial_with_basp(node, timeout);
+  if (!local.value())
+    return std::nullopt;
+  auto x = greet_locally(std::move(local.value()), node.target);
+  if (!x && x.error().code != ec::unreachable)
+    return std::nullopt;
+  return x;
+}
+
+link_result dial_without_credential(reached_node& node,
+                                    std::chrono::milliseconds timeout) {
+  if (auto local = dial_local_socket(node))
+    return std::move(*local);
+  auto x = dial_with_basp(node, timeout);
+  // A starting node opens its port before its local socket. Once it has
+  // answered on the port, both are open.
+  if (!x && x.error().code == ec::protocol_violation)
+    if (auto local = dial_local_socket(node))
+      return std::move(*local);
+  return x;
 }
 
 link_result dial_any_way(const client_options& options, const host_port& target,
