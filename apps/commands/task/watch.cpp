@@ -15,6 +15,7 @@
 #include <algorithm>
 #include <set>
 #include <thread>
+#include <utility>
 
 namespace coppice {
 
@@ -147,9 +148,6 @@ private:
           code != exit_code::success)
         return code;
     }
-    if (troubled_)
-      view_.news("connected again");
-    troubled_ = false;
     return exit_code::success;
   }
 
@@ -161,6 +159,8 @@ private:
     auto code = exit_code::success;
     if (!ctx_.ask(std::move(request), reply, code))
       return code;
+    if (std::exchange(troubled_, false))
+      view_.news("connected again");
     for (auto& item : reply.get().items()) {
       if (item.has_error()) {
         ctx_.complain(item.error().message());

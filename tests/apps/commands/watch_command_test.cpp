@@ -71,6 +71,7 @@ CAF_TEST(watch goes on after the node was away) {
   for (auto part : {"1.1.1 waiting", "reconnecting: no cluster reached",
                     "connected again", "1.1.2 succeeded"})
     CAF_CHECK(text.find(part) != std::string::npos);
+  CAF_CHECK(text.find("connected again") < text.find("1.1.2 succeeded"));
 }
 
 CAF_TEST(watch ends with the failure of a task) {
