@@ -42,7 +42,7 @@ result<> information_centre_state::init(information_centre_options xs,
     return read.as_failure();
   list.emplace(node_table{options.cluster, rows, head.version, head.forgotten},
                options.limits, options.brake, now());
-
+  leads_since = now();
   schedule_tick(self, options.limits.tick());
   return ok();
 }

@@ -61,6 +61,9 @@ struct information_centre_options {
   /// for its disk, and if there are other managers, this one may have been
   /// deposed without knowing it.
   std::chrono::milliseconds deposed_after{2'000};
+  /// For this long, a new leader asks clients to retry requests for healthy
+  /// nodes that have not connected yet.
+  std::chrono::milliseconds reconnect_time = node_reconnect_time;
   /// Maximum number of tries to connect at once.
   size_t max_probes = 32;
   /// Pause after an event, for each node that was told. Whatever changes
@@ -235,6 +238,8 @@ struct information_centre_state {
   state_replicator_actor replicator;
 
   std::optional<node_list> list;
+
+  time_point leads_since;
 
   time_point next_forgetting;
 

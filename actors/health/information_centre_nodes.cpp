@@ -25,11 +25,17 @@ information_centre_state::ask_node(const std::string& node,
                                    const proto::Request& x) {
   auto known = subscribers.find(node);
   if (known == subscribers.end()) {
-    auto why = list->table().find(node)
-                 ? "node " + in_quotes(node)
-                     + " is not connected; 'coppice nodes' shows since when"
-                 : "there is no node " + in_quotes(node)
-                     + "; 'coppice nodes' lists them";
+    auto* row = list->table().find(node);
+    // Clients try again after this refusal.
+    if (row && row->state == node_state::healthy
+        && now() < leads_since + options.reconnect_time)
+      return refusal(ec::not_leader,
+                     "node " + in_quotes(node)
+                       + " has not connected to the new leader yet");
+    auto why = row ? "node " + in_quotes(node)
+                       + " is not connected; 'coppice nodes' shows since when"
+                   : "there is no node " + in_quotes(node)
+                       + "; 'coppice nodes' lists them";
     return refusal(ec::not_found, std::move(why));
   }
   auto promise = self->make_response_promise<proto::Reply>();

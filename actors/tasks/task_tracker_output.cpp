@@ -7,6 +7,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "runtime/health/health_limits.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/output_end.hpp"
 #include "storage/query/task_query.hpp"
@@ -16,13 +17,6 @@
 #include <utility>
 
 namespace coppice {
-
-namespace {
-
-/// How long workers take to find a new leader.
-constexpr auto worker_reconnect_time = std::chrono::seconds{2};
-
-} // namespace
 
 caf::result<proto::Reply> task_tracker_state::read_log(proto::LogRequest& x) {
   auto id = parse_task_id(x.id());
@@ -98,7 +92,7 @@ void task_tracker_state::ask_node(
   caf::typed_response_promise<proto::Reply> promise) {
   auto w = workers.find(node);
   if (w == workers.end()
-      && self->clock().now() < leads_since + worker_reconnect_time) {
+      && self->clock().now() < leads_since + node_reconnect_time) {
     promise.deliver(
       refusal(ec::not_leader,
               "node " + node + " has not connected to the new leader yet"));

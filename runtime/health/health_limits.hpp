@@ -7,6 +7,9 @@
 
 namespace coppice {
 
+/// How long nodes take to find a new leader.
+inline constexpr std::chrono::milliseconds node_reconnect_time{2'000};
+
 /// Timing of keep-alives. Everything derives from `limit`, which users set.
 struct health_limits {
   /// Silence after which a node is down.

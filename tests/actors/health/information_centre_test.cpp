@@ -62,6 +62,24 @@ struct fixture : health_fixture {
                cluster_group, {}, {}, centre, cluster, cluster_store, 1, true});
   }
 
+  void restart_centre() {
+    end(centre);
+    consume_messages();
+    centre
+      = sys.spawn(information_centre, centre_options, cluster_store, cluster);
+    self->send(
+      front, lead_info{
+               cluster_group, {}, {}, centre, cluster, cluster_store, 1, true});
+    consume_messages();
+  }
+
+  /// Returns the error code for a request to stop *node*.
+  ec refusal_to_stop(const std::string& node) {
+    proto::Request x;
+    x.mutable_stop_node()->set_node(node);
+    return static_cast<ec>(ask(x).error().code());
+  }
+
   state_replicator_actor stuck;
 };
 
@@ -328,18 +346,28 @@ CAF_TEST(a new centre knows the nodes and gives them all the time) {
   enter("a", 1);
   enter("b", 1);
   pass_alive(900ms, {});
-  end(centre);
-  consume_messages();
-  centre
-    = sys.spawn(information_centre, centre_options, cluster_store, cluster);
-  self->send(
-    front,
-    lead_info{cluster_group, {}, {}, centre, cluster, cluster_store, 1, true});
+  restart_centre();
   pass_alive(900ms, {});
   CAF_CHECK_EQUAL(state_of("a"), "healthy");
   // They have to subscribe again.
   CAF_CHECK(keep_alive("a", 1) == admission::fresh);
   CAF_CHECK(!enter("a", 1)->said.has_error());
+}
+
+CAF_TEST(a new centre has clients try again while a node may reconnect) {
+  centre_options.reconnect_time = 500ms;
+  start();
+  enter("a", 1);
+  enter("gone", 1);
+  leave("gone", 1);
+  pass_alive(600ms, {"a"});
+  restart_centre();
+  CAF_CHECK(refusal_to_stop("a") == ec::not_leader);
+  CAF_CHECK(refusal_to_stop("gone") == ec::not_found);
+  CAF_CHECK(refusal_to_stop("typo") == ec::not_found);
+  pass(500ms);
+  CAF_CHECK_EQUAL(state_of("a"), "healthy");
+  CAF_CHECK(refusal_to_stop("a") == ec::not_found);
 }
 
 CAF_TEST(a centre that may be deposed sends nodes away and blames nobody) {
