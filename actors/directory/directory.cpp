@@ -41,26 +41,35 @@ constexpr auto leader_lost
 
 // -- handlers -----------------------------------------------------------------
 
+proto::Reply directory_state::stop_own_node() {
+  proto::Reply reply;
+  reply.mutable_stop()->set_node(options.node);
+  log::info("node {} will stop: a client requested it", options.node);
+  // The connection ends with the node, so the answer must leave first.
+  self->delayed_send(self, stop_delay, atom::retire::value);
+  return reply;
+}
+
 caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
-  if (x.has_stop()) {
-    proto::Reply reply;
-    reply.mutable_stop()->set_node(options.node);
-    log::info("node {} will stop: a client requested it", options.node);
-    // The connection ends with the node, so the answer must leave first.
-    self->delayed_send(self, stop_delay, atom::retire::value);
-    return reply;
-  }
+  if (x.has_stop())
+    return stop_own_node();
   if (auto allowed = check_fleet_rights(x); !allowed)
     return refusal(allowed.error());
   if (auto checked = check_request(x); !checked)
     return refusal(checked.error());
   auto promise = self->make_response_promise<proto::Reply>();
-  auto answer
-    = [this, promise, is_stale = x.stale()](proto::Reply& reply) mutable {
-        reply.set_is_cut_off((reply.has_shards() || reply.has_nodes())
-                             && !is_stale && is_cut_off());
-        promise.deliver(std::move(reply));
-      };
+  // Whether the client is connected to this actor. Another manager would have
+  // set the request's group, and a CLIENT_PORT its role.
+  auto is_direct = x.group().empty() && x.role() == proto::TOKEN_ROLE_UNKNOWN;
+  auto answer = [this, promise, is_direct,
+                 is_stale = x.stale()](proto::Reply& reply) mutable {
+    reply.set_is_cut_off((reply.has_shards() || reply.has_nodes()) && !is_stale
+                         && is_cut_off());
+    if (reply.has_stop() && is_direct)
+      reply.mutable_stop()->set_is_forwarded(reply.stop().node()
+                                             != options.node);
+    promise.deliver(std::move(reply));
+  };
   if (x.group().empty() || x.has_chunks()) {
     admit(x, answer);
     return promise;

@@ -121,6 +121,8 @@ struct directory_state {
 
   caf::result<proto::Reply> on_request(proto::Request& x);
 
+  proto::Reply stop_own_node();
+
   caf::result<proto::Welcome, job_scheduler_actor, task_tracker_actor>
   on_hello(proto::Hello& x, worker_actor& from);
 
@@ -372,6 +374,11 @@ struct directory_state {
   /// Asks a node for its parts, or for an action on one of them: this node
   /// directly, or another one through the INFORMATION_CENTRE.
   void ask_node(proto::Request& x, const reply_handler& f);
+
+  /// Stops the node that *x* names. Only this node can stop without a leader.
+  void stop_node(proto::Request& x, const reply_handler& f);
+
+  bool knows_cluster_leader() const;
 
   /// Returns the number of shards, as far as this manager knows.
   uint32_t shard_count() const;

@@ -166,11 +166,7 @@ void directory_state::ask_node(proto::Request& x, const reply_handler& f) {
     f(reply);
   };
   // If the cluster group has a leader, changes go through it to be recorded.
-  auto own = leads.find(cluster_group);
-  auto other = leaders.find(cluster_group);
-  auto is_led = (own != leads.end() && own->second.leads)
-                || (other != leaders.end() && other->second.directory);
-  if (named != options.node || (is_led && !wish_of(x).empty()))
+  if (named != options.node || (knows_cluster_leader() && !wish_of(x).empty()))
     return ask(cluster_group, std::move(x), answer);
   if (options.parts)
     return deliver(options.parts, std::move(x), answer);
@@ -178,6 +174,21 @@ void directory_state::ask_node(proto::Request& x, const reply_handler& f) {
     = refusal(ec::not_found,
               "no supervisor is running for the parts of node " + options.node);
   f(reply);
+}
+
+void directory_state::stop_node(proto::Request& x, const reply_handler& f) {
+  // If there is a leader, it records who has asked.
+  if (x.stop_node().node() != options.node || knows_cluster_leader())
+    return ask(cluster_group, std::move(x), f);
+  auto reply = stop_own_node();
+  f(reply);
+}
+
+bool directory_state::knows_cluster_leader() const {
+  auto own = leads.find(cluster_group);
+  auto other = leaders.find(cluster_group);
+  return (own != leads.end() && own->second.leads)
+         || (other != leaders.end() && other->second.directory);
 }
 
 proto::Reply directory_state::backup_groups() const {

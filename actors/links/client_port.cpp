@@ -110,6 +110,9 @@ struct client_port_state {
           if (again && reply.has_error())
             return forward(number, contacts.directory, *again);
           --open_requests;
+          if (reply.has_stop())
+            reply.mutable_stop()->set_is_forwarded(reply.stop().node()
+                                                   != contacts.node);
           censor_reply(client, reply);
           answer(number, std::move(reply));
         },

@@ -8,6 +8,8 @@
 
 #include <caf/fwd.hpp>
 
+#include <string>
+
 namespace coppice::net {
 
 /// The actors to which a CLIENT_PORT forwards the requests of clients.
@@ -17,6 +19,8 @@ struct client_port_contacts {
   /// Receives the requests that are not about this node. On a manager, this is
   /// also the DIRECTORY.
   api_actor cluster;
+  /// The name of this node.
+  std::string node;
 };
 
 /// Starts a CLIENT_PORT, which serves one connection with the protocol of

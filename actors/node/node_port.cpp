@@ -98,7 +98,7 @@ result<> node_port::serve(const trust_keeper_contacts& place) {
     else
       who.set_fleet(config_.fleet());
     net::serve_client(sys_, std::move(x), who,
-                      {own, forwards ? place.cluster : own});
+                      {own, forwards ? place.cluster : own, config_.node.id});
   };
   options_.on_join = [this](auto& x) { return answer_join(x); };
   auto opened = tls::lobby::open(std::move(options_));

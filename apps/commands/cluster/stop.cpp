@@ -5,6 +5,7 @@
 #include "apps/render/text.hpp"
 
 #include <thread>
+#include <utility>
 
 namespace po = boost::program_options;
 
@@ -23,36 +24,62 @@ void declare_stop(po::options_description& x) {
   x.add_options()("wait", "wait until the node is gone, at most 60 s");
 }
 
-/// Returns whether the node *name* is down, or has left.
-bool has_gone(client& cluster, const std::string& name) {
+/// Returns whether the node *name* is down or has left, or why no manager can
+/// tell.
+result<bool> is_listed_as_gone(client& cluster, const std::string& name) {
   proto::Request request;
   request.mutable_nodes();
   auto reply = cluster.ask(std::move(request));
-  if (!reply || !reply.value().has_nodes())
-    return false;
+  if (!reply)
+    return reply.error();
+  if (!reply.value().has_nodes())
+    return error{ec::unreachable, reply.value().error().message()};
   for (auto& x : reply.value().nodes().nodes())
     if (x.name() == name)
       return x.state() == "left" || x.state() == "down";
   return true;
 }
 
+/// Returns the options for polling the list of nodes, beginning with the node
+/// that has answered *cluster*.
+client_options polling_options(const client& cluster, bool is_forwarded) {
+  auto x = cluster.options();
+  x.others.push_back(std::exchange(x.address, cluster.current_manager()));
+  // Other managers list a node that is cut off as down while it still runs.
+  if (!is_forwarded)
+    x.others.clear();
+  std::erase(x.others, x.address);
+  // Do not wait long for a manager that is stopping. But a client that has had
+  // no answer at all within its patience never connects again.
+  x.persistence = milliseconds{500};
+  x.patience = is_forwarded ? longest_stop : x.persistence;
+  return x;
+}
+
 /// @param name Empty: the node that was asked.
-exit_code wait_until_gone(context& ctx, const std::string& name) {
+/// @param is_forwarded Another node stops than the one that was asked, so a
+///                     closed port proves nothing.
+exit_code wait_until_gone(context& ctx, const std::string& name,
+                          bool is_forwarded) {
   auto deadline = clock::now() + longest_stop;
-  // Do not wait for an answer from the node that is being stopped.
-  auto impatient = ctx.cluster().options();
-  // The manager that has answered may not be the first one in the list.
-  impatient.address = ctx.cluster().current_manager();
-  impatient.patience = impatient.persistence = milliseconds{500};
-  client others{impatient};
+  auto options = polling_options(ctx.cluster(), is_forwarded);
+  client managers{options};
+  result<bool> is_gone = false;
   while (clock::now() < deadline) {
-    if (!probe(impatient.address, milliseconds{500})
-        || (!name.empty() && has_gone(others, name)))
+    if (!is_forwarded && !probe(options.address, milliseconds{500}))
+      return exit_code::success;
+    if (!name.empty())
+      is_gone = is_listed_as_gone(managers, name);
+    if (is_gone && is_gone.value())
       return exit_code::success;
     std::this_thread::sleep_for(milliseconds{50});
   }
-  ctx.complain("the node has not stopped within 60 s; its log shows what it is "
-               "waiting for");
+  if (!is_gone && is_forwarded)
+    ctx.complain("cannot tell whether node " + name
+                 + " has stopped: " + is_gone.error().message);
+  else
+    ctx.complain("the node has not stopped within 60 s; its log shows what it "
+                 "is waiting for");
   return exit_code::refused;
 }
 
@@ -67,14 +94,18 @@ exit_code stop(context& ctx, const std::string& name, bool wait) {
   if (!ctx.ask(std::move(request), reply, code))
     return code;
   ctx.out << printable(reply.stop().node()) << " stops" << std::endl;
-  return wait ? wait_until_gone(ctx, name) : code;
+  return wait ? wait_until_gone(ctx, name, reply.stop().is_forwarded()) : code;
 }
 
 result<action> prepare_stop(const arguments& args) {
   if (auto okay = expect_words(args, 0, 1, ""); !okay)
     return okay.error();
   auto name = args.words.empty() ? std::string{} : args.words.front();
-  return action{[name, wait = args.has("wait")](context& ctx) {
+  auto is_blank = name.empty() && !args.words.empty();
+  return action{[name, is_blank, wait = args.has("wait")](context& ctx) {
+    if (is_blank)
+      ctx.complain("warning: NODE is empty, so this stops the node that you "
+                   "are connected to");
     return stop(ctx, name, wait);
   }};
 }

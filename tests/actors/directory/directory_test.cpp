@@ -158,4 +158,21 @@ CAF_TEST(any node can be stopped) {
   CAF_CHECK_EQUAL(stops, 1);
 }
 
+CAF_TEST(a node is stopped by its own name without a leader) {
+  start_worker_node();
+  proto::Request x;
+  x.mutable_stop_node()->set_node("w2");
+  CAF_CHECK_EQUAL(ask(x).error().code(), number(ec::not_leader));
+  x.mutable_stop_node()->set_node("w1");
+  x.set_from_fleet("spot");
+  CAF_CHECK_EQUAL(ask(x).error().code(), number(ec::invalid_argument));
+  x.clear_from_fleet();
+  auto reply = ask(x);
+  CAF_CHECK_EQUAL(reply.stop().node(), std::string{"w1"});
+  CAF_CHECK(!reply.stop().is_forwarded());
+  sched.advance_time(std::chrono::seconds{1});
+  consume_messages();
+  CAF_CHECK_EQUAL(stops, 1);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -7,12 +7,38 @@
 
 #include <algorithm>
 #include <string>
+#include <thread>
 #include <utility>
 
 using namespace coppice;
 using namespace std::chrono_literals;
 
 using test::noop_line;
+
+namespace {
+
+/// A manager that lists the worker w1 as gone from the third poll on.
+struct slow_departure {
+  proto::Reply answer(const proto::Request& x) {
+    proto::Reply reply;
+    if (x.has_nodes()) {
+      auto& worker = *reply.mutable_nodes()->add_nodes();
+      worker.set_name("w1");
+      worker.set_state(++polls < 3 ? "healthy" : "left");
+    }
+    return reply;
+  }
+
+  /// The fixture replaces the first address with its own.
+  std::string addresses() const {
+    return "127.0.0.1:1,127.0.0.1:" + std::to_string(node.port());
+  }
+
+  std::atomic<int> polls{0};
+  test::fake_node node{[this](const proto::Request& x) { return answer(x); }};
+};
+
+} // namespace
 
 CAF_TEST_FIXTURE_SCOPE(client_commands_tests, test::client_commands_fixture)
 
@@ -171,22 +197,46 @@ CAF_TEST(a list of tokens has no hashes) {
 }
 
 CAF_TEST(stop waits for its node although the first manager is dead) {
-  std::atomic<int> polls{0};
-  test::fake_node second{[&polls](const proto::Request& x) {
-    proto::Reply reply;
-    if (x.has_nodes()) {
-      auto& worker = *reply.mutable_nodes()->add_nodes();
-      worker.set_name("w1");
-      worker.set_state(++polls < 3 ? "healthy" : "left");
-    }
-    return reply;
-  }};
   node.reset();
-  // The fixture replaces the first address with its own.
-  auto managers = "127.0.0.1:1,127.0.0.1:" + std::to_string(second.port());
-  CAF_CHECK(run({"stop", "--wait", "w1", "-c", managers})
+  slow_departure second;
+  CAF_CHECK(run({"stop", "--wait", "w1", "-c", second.addresses()})
             == exit_code::success);
-  CAF_CHECK_EQUAL(polls.load(), 3);
+  CAF_CHECK_EQUAL(second.polls.load(), 3);
+}
+
+CAF_TEST(stop asks other managers only if the request was forwarded) {
+  // The first manager accepts the request, and ends during the first poll.
+  for (auto is_forwarded : {true, false}) {
+    test::event polled;
+    node.reset();
+    node = std::make_unique<test::fake_node>(
+      [&](const proto::Request& x) -> std::optional<proto::Reply> {
+        if (x.has_stop_node()) {
+          proto::Reply reply;
+          reply.mutable_stop()->set_is_forwarded(is_forwarded);
+          return reply;
+        }
+        polled.set();
+        return std::nullopt;
+      },
+      port);
+    std::thread killer{[&] {
+      polled.wait();
+      node.reset();
+    }};
+    slow_departure second;
+    CAF_CHECK(run({"stop", "--wait", "w1", "-c", second.addresses()})
+              == exit_code::success);
+    killer.join();
+    CAF_CHECK_EQUAL(second.polls.load(), is_forwarded ? 3 : 0);
+  }
+}
+
+CAF_TEST(stop warns of an empty name) {
+  run({"stop"});
+  CAF_CHECK(!complains("warning"));
+  run({"stop", ""});
+  CAF_CHECK(complains("warning: NODE is empty"));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

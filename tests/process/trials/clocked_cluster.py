@@ -164,7 +164,8 @@ class Node:
         return code
 
     def log(self):
-        return self.log_file.read_text(errors="replace")
+        """Returns the log; it is empty if the node was never started."""
+        return self.log_file.read_text(errors="replace") if self.log_file.exists() else ""
 
 
 class Cluster:
