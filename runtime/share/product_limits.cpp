@@ -27,10 +27,13 @@ std::optional<uint64_t> cap_of(const proto::ProductLimits& x, resource what) {
 std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
                                      const resources& held,
                                      const resources& size) {
-  for (auto what : all_resources)
-    if (auto cap = cap_of(x, what);
-        cap && size[what] > 0 && held[what] + size[what] > *cap)
+  for (auto what : all_resources) {
+    auto cap = cap_of(x, what);
+    if (cap && what == resource::ram)
+      cap = ram_to_book(x.max_ram_bytes());
+    if (cap && size[what] > 0 && held[what] + size[what] > *cap)
       return what;
+  }
   return std::nullopt;
 }
 

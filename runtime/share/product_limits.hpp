@@ -24,7 +24,7 @@ uint32_t share_of(const proto::ProductLimits& x);
 std::optional<uint64_t> cap_of(const proto::ProductLimits& x, resource what);
 
 /// Returns a resource whose cap the product would exceed if a task of *size*
-/// were added to *held*.
+/// were added to *held*. The cap on memory is rounded like a task's memory.
 std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
                                      const resources& held,
                                      const resources& size);

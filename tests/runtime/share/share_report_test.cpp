@@ -47,6 +47,15 @@ CAF_TEST(a wait is explained by share and cap) {
   CAF_CHECK(explained(x).stuck());
 }
 
+CAF_TEST(a task may ask for exactly the memory that its cap allows) {
+  constexpr auto cap = uint64_t{3'000} << 20;
+  fair_share_info x{"p", {}, {}, {8, 8'192}, {1, ram_to_book(cap)}};
+  x.limits.set_max_ram_bytes(cap);
+  CAF_CHECK(explained(x).lines(0) == "busy");
+  x.size.ram_mib = ram_to_book(cap + cap / 100);
+  CAF_CHECK(explained(x).stuck());
+}
+
 CAF_TEST(a product is noted when it has long had nothing) {
   fair_share_info x{"p", {}, {}, 8, 1, 600'000, 50};
   CAF_CHECK(explained(x).concerns().empty());
