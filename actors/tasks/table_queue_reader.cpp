@@ -90,6 +90,11 @@ resources table_queue_reader::leased_by(uint32_t product) {
   return from_room(get_leased(view_, product).room());
 }
 
+bool table_queue_reader::is_leased(const task_id& id) {
+  auto row = get_task(view_, id);
+  return row && row->state() == proto::LEASED;
+}
+
 bool table_queue_reader::is_clear(uint32_t product, uint32_t task_class,
                                   uint32_t binding) {
   if (binding <= 1 || !classes_.has_pools(task_class))

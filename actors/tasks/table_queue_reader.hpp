@@ -42,6 +42,8 @@ public:
 
   resources leased_by(uint32_t product) override;
 
+  bool is_leased(const task_id& id) override;
+
   std::vector<std::string> failed_on(const task_id& id) override;
 
   std::vector<uint64_t> files_of(const task_id& id) override;

@@ -51,6 +51,9 @@ public:
   /// Returns the total resources leased to *product* in this shard.
   virtual resources leased_by(uint32_t product) = 0;
 
+  /// Returns whether an attempt of the task is leased.
+  virtual bool is_leased(const task_id& id) = 0;
+
   /// Returns the nodes on which the last few attempts of a task have failed.
   /// @pre `first_after` has just returned the task.
   virtual std::vector<std::string> failed_on(const task_id&) {

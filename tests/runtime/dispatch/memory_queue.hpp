@@ -39,6 +39,10 @@ public:
     return leases[product];
   }
 
+  bool is_leased(const task_id& id) override {
+    return leased_tasks.contains(id.sequence);
+  }
+
   std::vector<std::string> failed_on(const task_id& id) override {
     return failures[id.sequence];
   }
@@ -61,6 +65,9 @@ public:
   std::map<std::pair<uint32_t, std::string>, uint32_t> leased;
 
   holdings leases;
+
+  /// Sequence numbers of the leased tasks.
+  std::set<uint64_t> leased_tasks;
 
   /// Waiting tasks by product and class.
   std::map<pair, std::set<queue_position>> waiting;
