@@ -103,9 +103,11 @@ void dispatcher::claim_settled(uint32_t task_class, const worker_key& worker,
 
 bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
   auto* worker = best_worker(x, false);
-  if (!worker)
-    return false;
   auto product = x.at.rank.product;
+  if (!worker) {
+    wait_for_cap(queue, x, product);
+    return false;
+  }
   if (set_aside(queue, x, product))
     return true;
   if (x.is_foreign()) {
@@ -175,6 +177,7 @@ void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,
     shares_.count_served(product);
   count_picked(x, product, true);
   task_id id{product, at.binding, at.sequence};
+  promotions_.picked(id, x.at.task_class, now_);
   auto avoided = queue.failed_on(id);
   if (auto* other = avoided.empty() ? nullptr : best_worker(x, false, avoided))
     worker = other;
@@ -225,7 +228,7 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
                                                    size_t limit) {
   ++rounds_;
   forget_old_demands();
-  advance_products();
+  advance_products(queue);
   reconcile_reservations(queue);
   // During a round, a class only moves backward in `turns_`, so the blocked
   // classes stay in front.
@@ -273,6 +276,7 @@ bool dispatcher::settled(const task_id& id, bool granted) {
   shares_.settle(id.product, task_class.charge(),
                  granted ? &x.worker : nullptr);
   count_picked(task_class, id.product, false);
+  promotions_.settled(id);
   if (!granted)
     mark_ready(id.product, x.task_class, x.position);
   if (x.moved_to)

@@ -5,6 +5,7 @@
 
 #include "proto/cluster.pb.h"
 #include "runtime/dispatch/dispatcher_state.hpp"
+#include "runtime/dispatch/promotion_book.hpp"
 #include "runtime/dispatch/why_waiting.hpp"
 #include "runtime/share/move_plan.hpp"
 
@@ -392,7 +393,13 @@ private:
   /// store is full, or a cap is reached. Returns whether it did.
   bool set_aside(queue_reader& queue, class_state& x, uint32_t product);
 
-  /// Records that the next task of *product* in *x* would exceed a cap.
+  /// Returns whether the next task of *product* in *x* would start if enough
+  /// resources became free.
+  bool lacks_only_resources(queue_reader& queue, class_state& x,
+                            uint32_t product);
+
+  /// Reserves capacity below the caps of *product* for its next task in *x*,
+  /// which cannot start in this round.
   void wait_for_cap(queue_reader& queue, class_state& x, uint32_t product);
 
   /// Leaves a product of a class out of this round.
@@ -411,7 +418,19 @@ private:
   void drop_product(class_state& x, uint32_t product);
 
   /// Re-ranks the products whose allocation may have shrunk.
-  void advance_products();
+  void advance_products(queue_reader& queue);
+
+  /// Returns the rank of the next task of *product* in *x*.
+  share_book::rank rank_in(const class_state& x, uint32_t product) const;
+
+  /// Like `rank_in`, but returns `nullopt` unless that task is promoted.
+  std::optional<share_book::rank> promoted_rank(const class_state& x,
+                                                uint32_t product) const;
+
+  /// Returns the first waiting task of *product* that lacks only resources,
+  /// unless that task is in another shard or nothing can overtake it.
+  std::optional<promotion_book::waiting_task>
+  promotion_candidate(queue_reader& queue, uint32_t product);
 
   bool has_several_classes(uint32_t product) const;
 
@@ -462,6 +481,8 @@ private:
   std::set<std::pair<uint32_t, uint32_t>> ready_;
 
   share_book shares_;
+
+  promotion_book promotions_;
 
   /// Total resources of all nodes that have an offer.
   resources capacity_;

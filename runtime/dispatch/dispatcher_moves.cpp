@@ -62,8 +62,11 @@ dispatcher::make_room(queue_reader& queue,
     clearing.set_product(x.product);
     *clearing.mutable_size() = to_room(wanted.size);
     for (auto& key : x.moves)
-      if (key.task.product != x.product)
+      if (key.task.product != x.product) {
+        // The preempted product must not take the freed capacity back.
         shares_.count_served(key.task.product);
+        promotions_.reset(key.task.product);
+      }
     out.insert(out.end(), x.moves.begin(), x.moves.end());
   }
   return out;

@@ -162,7 +162,7 @@ bool dispatcher::deserves_reservation(const class_state& x, uint32_t product,
   auto& held = shares_.of(product).held;
   // Without this, large tasks would take all capacity from the small tasks of
   // products with an equal claim.
-  return held.slots == 0 || overtaker == product
+  return held.slots == 0 || overtaker == product || promoted_rank(x, product)
          || shares_.level_with(product, held + x.size)
               <= shares_.rank_of(overtaker).level;
 }
@@ -209,6 +209,8 @@ bool dispatcher::override_reservation(queue_reader& queue, class_state& x) {
       return own.has_value(); // `peek` ended the empty class's reservation.
     if (own->first == kept->first
         && own->second.priority > kept->second.priority) {
+      // A promoted task would stay ahead of *x*, and reserve again at once.
+      promotions_.reset(own->first);
       end_reservation(*other);
       return true;
     }
@@ -249,15 +251,14 @@ void dispatcher::reconcile_reservations(queue_reader& queue) {
 
 void dispatcher::wait_for_cap(queue_reader& queue, class_state& x,
                               uint32_t product) {
-  auto& limits = shares_.limits_of(product);
-  auto lacks = exceeded_cap(limits, shares_.of(product).held, x.size);
-  if (!lacks || x.is_foreign() || x.size.is_plain()
-      || exceeded_cap(limits, {}, x.size))
+  if (x.size.is_plain() || x.is_foreign() || !shares_.is_capped(product)
+      || !lacks_only_resources(queue, x, product)
+      || !worker_to_reserve_on(x, last_reserved_worker_, 1))
     return;
   auto at = next_waiting(queue, x.at.task_class, product, x.ready.at(product));
   auto& known = cap_waits_[product];
   if (at && (known.round != rounds_ || *at < known.at))
-    known = {*at, *lacks,
+    known = {*at, x.size,
              known.round != 0 && *at == known.at ? known.since : now_, rounds_};
 }
 
@@ -271,7 +272,9 @@ bool dispatcher::yields_to_larger_task(uint32_t product, const resources& size,
   auto age = now_ - x.since;
   auto rests = std::has_single_bit(static_cast<uint64_t>(age / stuck_idle_time))
                && age % stuck_idle_time < stuck_reservation_pause;
-  return x.round == rounds_ && x.at < at && size[x.lacks] > 0 && !rests;
+  auto lacks = exceeded_cap(shares_.limits_of(product),
+                            shares_.of(product).held + size, x.size);
+  return x.round == rounds_ && x.at < at && lacks && size[*lacks] > 0 && !rests;
 }
 
 // -- choice of the worker -----------------------------------------------------

@@ -186,11 +186,10 @@ struct other_shard {
   std::map<uint32_t, uint32_t> classes;
 };
 
-/// The first task of a product that cannot start without exceeding a cap.
+/// The first large task of a capped product that cannot start yet.
 struct cap_wait {
   queue_position at;
-  /// The resource whose cap the task would exceed.
-  resource lacks = resource::slots;
+  resources size;
   std::chrono::milliseconds since{0};
   /// The last round of picks in which the task was still waiting.
   uint64_t round = 0;

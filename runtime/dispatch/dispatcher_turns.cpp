@@ -37,6 +37,8 @@ void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
   if (i == classes_.end())
     return;
   auto& x = i->second;
+  if (arrived)
+    promotions_.arrived(product, {*arrived, task_class}, now_);
   auto before = arrived ? std::optional{just_before(*arrived)} : std::nullopt;
   // The cursor only moves back: positions after it will be read anyway.
   auto turn_back = [&](std::optional<queue_position>& after) {
@@ -57,7 +59,8 @@ void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
 void dispatcher::add_product(class_state& x, uint32_t product,
                              const std::optional<queue_position>& after) {
   auto& place = x.ready[product];
-  place = {after, shares_.rank_of(product)};
+  place.after = after;
+  place.rank = rank_in(x, product);
   x.order.insert(place.rank);
   ready_.emplace(product, x.at.task_class);
   if (x.ready.size() == 1)
@@ -70,7 +73,7 @@ void dispatcher::add_product(class_state& x, uint32_t product,
 uint32_t dispatcher::next_product(class_state& x) {
   COPPICE_ASSERT(!x.order.empty() && x.order.size() == x.ready.size());
   for (;;) {
-    auto now = shares_.rank_of(x.order.begin()->product);
+    auto now = rank_in(x, x.order.begin()->product);
     if (now == *x.order.begin())
       return now.product;
     set_rank(x, now);
@@ -122,16 +125,67 @@ bool dispatcher::set_aside(queue_reader& queue, class_state& x,
   return true;
 }
 
-void dispatcher::advance_products() {
+bool dispatcher::lacks_only_resources(queue_reader& queue, class_state& x,
+                                      uint32_t product) {
+  return !x.is_private_queue && !x.matching.empty()
+         && x.too_large_at != capacity_version_
+         && !exceeded_cap(shares_.limits_of(product), {}, x.size)
+         && !full_pool(queue, product, x.at.task_class)
+         && !waits_for_store(queue, x, product);
+}
+
+void dispatcher::advance_products(queue_reader& queue) {
   shares_.set_capacity(capacity_);
   for (auto product : shares_.take_advanced()) {
+    if (auto first = promotion_candidate(queue, product))
+      promotions_.observe(queue, shares_.rank_of(product), *first);
+    else
+      promotions_.reset(product);
     auto i = ready_.lower_bound({product, 0});
     for (; i != ready_.end() && i->first == product; ++i) {
       auto& x = classes_.at(i->second);
-      set_rank(x, shares_.rank_of(product));
+      set_rank(x, rank_in(x, product));
       take_turn(x);
     }
   }
+}
+
+share_book::rank dispatcher::rank_in(const class_state& x,
+                                     uint32_t product) const {
+  auto promoted = promoted_rank(x, product);
+  return promoted ? *promoted : shares_.rank_of(product);
+}
+
+std::optional<share_book::rank>
+dispatcher::promoted_rank(const class_state& x, uint32_t product) const {
+  auto found = promotions_.of(product);
+  // The cursor passes a cancelled task, and the next one must not inherit this.
+  if (!found || found->task.task_class != x.at.task_class
+      || x.ready.at(product).after >= found->task.at)
+    return std::nullopt;
+  return found->rank;
+}
+
+std::optional<promotion_book::waiting_task>
+dispatcher::promotion_candidate(queue_reader& queue, uint32_t product) {
+  std::optional<promotion_book::waiting_task> first;
+  auto has_several = has_several_classes(product);
+  auto i = ready_.lower_bound({product, 0});
+  for (; i != ready_.end() && i->first == product; ++i) {
+    auto& x = classes_.at(i->second);
+    if (x.size.is_plain() && !has_several)
+      continue;
+    auto& place = x.ready.at(product);
+    if ((first && place.after >= first->at)
+        || !lacks_only_resources(queue, x, product))
+      continue;
+    if (x.is_foreign())
+      return std::nullopt; // Foreign classes come last in `ready_`.
+    auto at = next_waiting(queue, i->second, product, place);
+    if (at && (!first || *at < first->at))
+      first = {*at, i->second};
+  }
+  return first;
 }
 
 bool dispatcher::has_several_classes(uint32_t product) const {

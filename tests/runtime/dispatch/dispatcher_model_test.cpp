@@ -152,6 +152,14 @@ struct model {
     aut.withdraw(key);
   }
 
+  /// Reports other allocations, which reorders the products and promotes tasks.
+  void report() {
+    holdings held;
+    for (auto n = dice(6); n > 0; --n)
+      held[1 + dice(6)] = 1 + dice(3);
+    aut.hear_holdings({"n" + std::to_string(dice(5)), 1}, std::move(held));
+  }
+
   void settle() {
     if (flights.empty())
       return;
@@ -210,7 +218,7 @@ struct model {
   }
 
   void step() {
-    switch (dice(8)) {
+    switch (dice(9)) {
       case 0:
       case 1:
       case 2:
@@ -223,6 +231,8 @@ struct model {
         return dice(4) == 0 ? cancel() : settle();
       case 6:
         return pick(dice(12));
+      case 7:
+        return report();
       default:
         return settle();
     }

@@ -3,7 +3,7 @@
 
 #include "runtime/dispatch/dispatcher.hpp"
 
-#include "tests/runtime/dispatch/memory_queue.hpp"
+#include "tests/runtime/dispatch/dispatcher_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -17,40 +17,9 @@ namespace {
 
 using strings = std::vector<std::string>;
 
-struct fixture {
-  fixture() {
-    aut.define_class(1, "exec", {});
-  }
-
-  /// Queues *n* tasks of *product* and tells the dispatcher.
-  void add(uint32_t product, uint32_t task_class, size_t n, int priority = 0) {
-    for (size_t i = 0; i < n; ++i) {
-      queue_position at{priority, 1, ++sequence};
-      queue.waiting[{product, task_class}].insert(at);
-      aut.mark_ready(product, task_class, at);
-    }
-  }
-
-  /// Settles *x* as granted, so it leaves the queue.
-  void grant(const dispatcher::pick& x) {
-    auto& waiting = queue.waiting[{x.id.product, x.task_class}];
-    std::erase_if(waiting,
-                  [&](auto& at) { return at.sequence == x.id.sequence; });
-    aut.settled(x.id, true);
-  }
-
-  dispatcher aut;
-  test::memory_queue queue;
-  uint64_t sequence = 0;
-  worker_key n1{"n1", 1};
-  worker_key n2{"n2", 1};
-  worker_key n3{"n3", 1};
-  strings exec{"exec"};
-};
-
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(dispatcher_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(dispatcher_tests, test::dispatcher_fixture)
 
 CAF_TEST(a task for one node waits for it) {
   aut.offer({"a", 1}, exec, {}, slot_offer{5});
@@ -294,6 +263,18 @@ CAF_TEST(room below a cap is kept for a large task but not for good) {
   }
   aut.set_time(std::chrono::seconds{61});
   CAF_CHECK_EQUAL(aut.pick_all(queue, 9).size(), 1u);
+}
+
+CAF_TEST(a task that fits no worker reserves nothing below a cap) {
+  limits_by_product limits;
+  limits[1].set_max_slots(6);
+  aut.set_limits(limits);
+  aut.define_class(2, "exec", {}, 5);
+  add(1, 2, 1);
+  add(1, 1, 9);
+  aut.hear_holdings(n1, {{1, 1}});
+  aut.offer(n1, exec, {}, slot_offer{4}.less(1));
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 9).size(), 3u);
 }
 
 CAF_TEST(work is spread over the workers) {

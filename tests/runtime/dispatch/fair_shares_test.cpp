@@ -63,6 +63,34 @@ struct saturated_cluster : test::simulated_placement {
   std::map<std::pair<uint32_t, uint32_t>, int64_t> last_start;
 };
 
+/// Floods a random cluster, and requires that all products keep starting tasks.
+/// With caps, each product waits in one shard: shards do not take turns at a
+/// cap.
+void require_no_starvation(uint32_t seed, bool has_caps) {
+  CAF_MESSAGE("seed " << seed);
+  std::mt19937 rng{seed};
+  auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
+  const resources node{1 + below(6), 4'000, below(3)};
+  saturated_cluster x{std::vector(1 + below(2), node), 1 + below(3), seed};
+  for (auto n = 2 + below(4); n > 0; --n) {
+    resources size{1 + below(node.slots), uint64_t{1'000} * below(5),
+                   below(node.gpus + 1)};
+    auto takes_ms = 500 + below(2'000);
+    auto share = 1 + below(50);
+    if (has_caps && below(2) == 0)
+      x.limits[x.products + 1].set_max_slots(size.slots + below(3));
+    x.add(below(2) == 0 ? size : 1, takes_ms, share);
+    if (below(2) == 0)
+      x.submit({size, takes_ms,
+                (has_caps ? x.products : below(x.shard_count)) % x.shard_count,
+                x.products});
+  }
+  while (x.step(90'000))
+    ;
+  for (auto& y : x.tasks)
+    CAF_REQUIRE((x.last_start[{y.product, y.shard}] > 30'000));
+}
+
 } // namespace
 
 CAF_TEST(shares hold whatever tasks take and whoever leads) {
@@ -111,26 +139,51 @@ CAF_TEST(a cap is reached and the rest goes to others) {
 }
 
 CAF_TEST(no product starves among floods) {
-  for (auto seed : test::seeds(15)) {
-    CAF_MESSAGE("seed " << seed);
-    std::mt19937 rng{seed};
-    auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
-    const resources node{1 + below(6), 4'000, below(3)};
-    saturated_cluster x{std::vector(1 + below(2), node), 1 + below(3), seed};
-    for (auto n = 2 + below(4); n > 0; --n) {
-      resources size{1 + below(node.slots), uint64_t{1'000} * below(5),
-                     below(node.gpus + 1)};
-      auto takes_ms = 500 + below(2'000);
-      auto share = 1 + below(50);
-      x.add(below(2) == 0 ? size : 1, takes_ms, share);
-      if (below(2) == 0)
-        x.submit({size, takes_ms, below(x.shard_count), x.products});
-    }
-    while (x.step(90'000))
-      ;
-    for (auto& y : x.tasks)
-      CAF_REQUIRE((x.last_start[{y.product, y.shard}] > 30'000));
+  auto seeds = test::seeds(15);
+  // With these, a product waits in two shards and needs a promotion in one.
+  if (!test::replays())
+    seeds.insert(seeds.end(), {642, 35'576, 2'662'750'181});
+  for (auto seed : seeds)
+    require_no_starvation(seed, false);
+}
+
+CAF_TEST(no product starves among floods with caps) {
+  for (auto seed : test::seeds(15))
+    require_no_starvation(seed, true);
+}
+
+CAF_TEST(small tasks do not starve a large one by using up share or cap) {
+  for (auto cap : {2u, 3u, 5u}) {
+    // The other products have nothing running whenever they ask to reserve.
+    saturated_cluster x{{{5, 4'000}}, 1};
+    if (cap < 5)
+      x.limits[1].set_max_slots(cap);
+    x.add(1, 1'000);
+    x.add({3, 2'000}, 2'300);
+    x.add({2, 4'000}, 1'700);
+    auto large = x.submit({{2, 3'000}, 1'000});
+    x.run_for(60'000);
+    CAF_CHECK(x.tasks[large].started_ms >= 0);
   }
+}
+
+CAF_TEST(reservations do not starve older small tasks of their product) {
+  saturated_cluster x{{{1, 4'000}}, 1};
+  x.add(1, 1'000);
+  auto small = x.submit({1, 1'000, 0, 2});
+  x.add({1, 4'000}, 1'000);
+  x.run_for(15'000);
+  CAF_CHECK(x.tasks[small].started_ms >= 0);
+}
+
+CAF_TEST(tasks that are overtaken all the time get only their share) {
+  saturated_cluster x{{{16, 8'000, 4}}, 1};
+  x.add({1, 0, 1}, 3'000);
+  x.add({1, 0, 1}, 3'700);
+  // The first product fills the spare slots, so the second is due three GPUs.
+  x.submit({1, 1'000});
+  x.run_for(10'000);
+  x.expect_slots(60'000, {13, 3});
 }
 
 CAF_TEST(a product that waits in several shards gets its share) {

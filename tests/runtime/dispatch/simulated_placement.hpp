@@ -245,6 +245,7 @@ private:
       auto& x = tasks[index];
       auto& all = shards_[x.shard].queue.leases[x.product];
       all = all.less(x.size);
+      shards_[x.shard].queue.leased_tasks.erase(index);
       if (shards_[x.shard].leader->lease_ended(x.product))
         dispatch_soon(x.shard);
     });
@@ -269,6 +270,7 @@ private:
         x.queue.waiting[{pick.id.product, pick.task_class}].erase(
           {0, 1, pick.id.sequence});
         x.queue.leases[pick.id.product] += tasks[pick.id.sequence].size;
+        x.queue.leased_tasks.insert(pick.id.sequence);
         if (x.leader->settled(pick.id, true))
           dispatch_soon(s);
         assign(std::stoul(pick.worker.node), pick.id.sequence);
