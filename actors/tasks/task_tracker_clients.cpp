@@ -174,8 +174,10 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       if (!task)
         return task.error();
       auto& out = *reply.mutable_explain();
-      merge_live(book.find({id.value(), task.value().attempt()}), task.value());
-      for (auto& line : explain_state(task.value(), wall_clock_ms()))
+      auto* held = book.find({id.value(), task.value().attempt()});
+      merge_live(held, task.value());
+      for (auto& line : explain_state(task.value(), wall_clock_ms(),
+                                      held && held->started_ms == 0))
         out.add_lines(std::move(line));
       if (auto line = explain_wait({id.value(), task.value().attempt()}))
         out.add_lines(std::move(*line));

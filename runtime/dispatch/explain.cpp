@@ -132,7 +132,7 @@ void explain_queued_run(const proto::Task& x, std::vector<std::string>& out) {
     out.emplace_back(others_go_on);
 }
 
-void explain_live(const proto::Task& x, int64_t now_ms,
+void explain_live(const proto::Task& x, int64_t now_ms, bool is_preparing,
                   std::vector<std::string>& out) {
   if (x.queued())
     return explain_queued_run(x, out);
@@ -141,8 +141,8 @@ void explain_live(const proto::Task& x, int64_t now_ms,
   auto attempt = "attempt " + std::to_string(x.attempt());
   auto since = span(x.changed_ms(), now_ms) + " ago";
   if (x.state() == proto::RUNNING) {
-    out.push_back(attempt + " runs on node " + x.node() + ", which got it "
-                  + since);
+    out.push_back(attempt + (is_preparing ? " is being prepared" : " runs")
+                  + " on node " + x.node() + ", which got it " + since);
     explain_progress(x.progress(), now_ms, out);
   } else {
     out.push_back(attempt + " was given to node " + x.node() + ' ' + since
@@ -157,7 +157,8 @@ void explain_live(const proto::Task& x, int64_t now_ms,
 
 } // namespace
 
-std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms) {
+std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms,
+                                       bool is_preparing) {
   std::vector<std::string> out;
   switch (x.state()) {
     case proto::WAITING:
@@ -165,7 +166,7 @@ std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms) {
       break;
     case proto::LEASED:
     case proto::RUNNING:
-      explain_live(x, now_ms, out);
+      explain_live(x, now_ms, is_preparing, out);
       break;
     default:
       if (!has_ended(x.state())) {

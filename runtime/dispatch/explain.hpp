@@ -13,6 +13,9 @@ namespace coppice {
 
 /// Explains in sentences why *x* is in its state, and what happens next.
 /// @param now_ms Unix time in milliseconds.
-std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms);
+/// @param is_preparing The task is `RUNNING`, but its command or function has
+///                     not started yet.
+std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms,
+                                       bool is_preparing = false);
 
 } // namespace coppice

@@ -77,8 +77,9 @@ public:
     clocks limits;
     /// Maximum silence of its worker.
     std::chrono::milliseconds patience{0};
-    /// Whether the worker reported a start, and its Unix time in milliseconds.
+    /// Whether the worker has reported that it prepares or runs the attempt.
     bool started = false;
+    /// Unix time at which the command or function started; 0 until then.
     int64_t started_ms = 0;
     /// Whether an earlier leader leased it, and may know of a start.
     bool adopted = false;

@@ -277,6 +277,15 @@ CAF_TEST(explain tells what runs from what was given away) {
   auto out = news(worker);
   auto& attempt = *out.add_attempts();
   *attempt.mutable_ref() = worker->got[0].ref();
+  attempt.set_transfer("fetching its files");
+  need(request<proto::ReportAck>(tracker, out));
+  auto preparing = explain(id).explain();
+  CAF_CHECK_EQUAL(preparing.task().state(), proto::RUNNING);
+  CAF_REQUIRE_EQUAL(preparing.lines_size(), 2);
+  CAF_CHECK(preparing.lines(0).starts_with("attempt 1 is being prepared on"));
+  CAF_CHECK_EQUAL(preparing.lines(1), "fetching its files");
+  attempt.clear_transfer();
+  attempt.set_started_ms(1);
   attempt.mutable_progress()->set_percent(40);
   attempt.mutable_progress()->set_changed_ms(1);
   need(request<proto::ReportAck>(tracker, out));
