@@ -244,11 +244,19 @@ private:
     priority.mutable_values()->set_priority(change.values().priority());
     for (uint32_t i = 0; i < parts.count; ++i)
       if (auto job = get_task(view_, parts.at(i));
-          job && !has_ended(job->state())
+          job && has_specs_to_update(parts.at(i), *job)
           && job->priority() == x.spec.priority())
         if (auto done = add_part(parts.at(i), priority); !done)
           return done;
     return ok();
+  }
+
+  /// A retry builds the spec of an ended job again, but not those of its
+  /// changed pieces.
+  bool has_specs_to_update(const task_id& id, const proto::TaskRow& job) const {
+    return !has_ended(job.state())
+           || !get_listed(view_, task_list::changed_pieces, parts_of(id, job))
+                 .empty();
   }
 
   result<> add_part(const task_id& id, const proto::SpecChange& change) {

@@ -35,6 +35,9 @@ void grow_ram(context ctx, const task_id& id, proto::TaskRow& row) {
   auto had = std::max(row.ram_bytes(), asked.ram_bytes());
   if (next_ram(asked, had) == had)
     return;
+  // Ending a node rule later would restore the class with the old memory.
+  if (get_format(ctx.view) >= kept_changes_format)
+    end_node_rule(ctx, id, row);
   set_grown_ram(ctx, id, row, next_ram(asked, had));
 }
 

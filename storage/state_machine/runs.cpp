@@ -58,7 +58,11 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
     return std::nullopt;
   decided_job out{parts_of(run, *above).at(turn.job()), {}};
   // The spec of this turn does not have a change that a user has made since.
-  if (get_change(ctx.view, out.id).number() > turn.changes())
+  auto has_changed = [&](const task_id& id) {
+    return get_change(ctx.view, id).number() > turn.changes();
+  };
+  if (has_changed(out.id)
+      || (get_format(ctx.view) >= kept_changes_format && has_changed(run)))
     return std::nullopt;
   auto& row = out.row;
   if (auto known = load_task(ctx, out.id)) {

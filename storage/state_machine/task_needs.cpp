@@ -8,6 +8,7 @@
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -51,6 +52,15 @@ bool has_same_outputs(std::string_view a, std::string_view b) {
   return parse_message(x, a) && parse_message(y, b)
          && std::ranges::equal(x.exec().files().outputs(),
                                y.exec().files().outputs());
+}
+
+bool is_same_but_for_priority(std::string_view a, std::string_view b) {
+  proto::TaskSpec x;
+  proto::TaskSpec y;
+  if (!parse_message(x, a) || !parse_message(y, b))
+    return false;
+  y.set_priority(x.priority());
+  return google::protobuf::util::MessageDifferencer::Equals(x, y);
 }
 
 } // namespace
@@ -148,7 +158,10 @@ void continue_with_spec(context ctx, const task_id& id, proto::TaskRow& row,
     put_change(ctx.view, id, changed);
     if (x.has_pieces()) {
       row.set_spec_revision(row.spec_revision() + 1);
-      drop_own_specs(ctx, parts_of(id, row));
+      // A new priority may come from the run, and does not correct the job.
+      if (get_format(ctx.view) < kept_changes_format
+          || !is_same_but_for_priority(*old, x.spec()))
+        drop_own_specs(ctx, parts_of(id, row));
     }
   }
   prefer_node_with_outputs(ctx, id, row);

@@ -103,8 +103,12 @@ inline constexpr uint32_t members_format = 25;
 /// `retry_on`, and finer steps for booked memory.
 inline constexpr uint32_t dependencies_format = 26;
 
+/// Adds no data. A run's new priority reaches jobs that are just starting and
+/// keeps the changes of pieces, and growing a task's memory ends its node rule.
+inline constexpr uint32_t kept_changes_format = 27;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = dependencies_format;
+inline constexpr uint32_t tables_format = kept_changes_format;
 
 } // namespace coppice

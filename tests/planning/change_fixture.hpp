@@ -19,7 +19,8 @@ namespace coppice::test {
 struct change_fixture : run_fixture {
   enum class change_mode { plain, now, retry };
 
-  change_fixture() {
+  explicit change_fixture(uint32_t format = tables_format)
+    : run_fixture(format) {
     aut.enrol("n2", 1);
   }
 

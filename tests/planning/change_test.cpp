@@ -18,6 +18,8 @@ using test::unwrap;
 namespace {
 
 struct fixture : test::change_fixture {
+  using change_fixture::change_fixture;
+
   proto::Task task(const proto::TaskRef& id) const {
     return aut.read([&](const table_view& view) {
       return unwrap(read_task(view, machine::key(id), true));
@@ -53,6 +55,67 @@ struct fixture : test::change_fixture {
     finish(job(id, 0), proto::FAILED);
     settle();
     return id;
+  }
+
+  /// Returns a flow whose only job has one piece.
+  static proto::Flow split_flow() {
+    auto out = flow_with("typo");
+    out.mutable_jobs(0)->set_split("1");
+    return out;
+  }
+
+  proto::TaskRef first_piece(const proto::TaskRef& id) const {
+    return machine::ref(parts_of(machine::key(id), aut.row(id)).first);
+  }
+
+  /// Changes a failed piece to weight 2, in a job whose priority the retry
+  /// resets.
+  uint32_t weight_of_corrected_piece() {
+    auto x = split_flow();
+    x.set_priority(2);
+    x.mutable_jobs(0)->mutable_task()->set_priority(2);
+    auto id = start(x);
+    CAF_CHECK_EQUAL(change(id, R"({"priority": 3})"), "");
+    auto piece = first_piece(job(id, 0));
+    work(piece, proto::FAILED);
+    CAF_CHECK_EQUAL(change(piece, R"({"weight": 2})", change_mode::retry), "");
+    CAF_CHECK(aut.queued(piece));
+    return needs(piece).weight();
+  }
+
+  /// Changes a run to priority 3 after the start of a job has been planned.
+  int32_t priority_of_starting_job() {
+    auto x = flow_with("first");
+    *add(x, "b", {"a"}).mutable_task() = command();
+    auto id = start(x);
+    CAF_REQUIRE(lease(job(id, 0)));
+    finish(job(id, 0), proto::SUCCEEDED);
+    auto start_of_b = next_plan();
+    CAF_REQUIRE_EQUAL(start_of_b.turns.size(), 1u);
+    run(unwrap(plan(id, R"({"priority": 3})")).command);
+    carry_out(start_of_b);
+    settle();
+    return aut.row(job(id, 1)).priority();
+  }
+
+  /// Grows a task from 16 to 32 MiB under a node rule, and lifts the rule.
+  uint64_t booked_mib_after_growth() {
+    auto id = submit(command(R"({"retry": {"attempts": 2}, "exec": {"resources":
+    {"ramBytes": 16777216, "ramMaxBytes": 67108864}}})"));
+    aut.finish(failure_on(id, "n1"));
+    CAF_REQUIRE(aut.row(id).has_node_rule());
+    auto end = failure_on(id, "n2");
+    end.set_reason(proto::PREEMPTED);
+    end.set_started(false);
+    end.mutable_error()->set_code("out_of_memory");
+    aut.finish(end);
+    proto::Command lift;
+    auto& item = *lift.mutable_lift_rules()->add_items();
+    *item.mutable_id() = id;
+    item.set_attempt(2);
+    run(lift);
+    CAF_CHECK_EQUAL(aut.row(id).ram_bytes(), 32u << 20);
+    return needs(id).ram_mib();
   }
 
   proto::CheckpointReply checkpoint_of(const proto::TaskRef& id) const {
@@ -149,8 +212,7 @@ CAF_TEST(a change of a job has the placeholders of its flow) {
   CAF_CHECK_EQUAL(change(job(id, 0), echo("{{run}}")), "");
   CAF_CHECK(spec_of(job(id, 0)).exec().argv(0) == "1.1.1");
   work(job(id, 0), proto::SUCCEEDED, "{{item}}");
-  auto piece = machine::ref(
-    parts_of(machine::key(job(id, 1)), aut.row(job(id, 1))).first);
+  auto piece = first_piece(job(id, 1));
   CAF_CHECK(spec_of(piece).exec().argv(0) == "{{item}} i");
   CAF_CHECK_EQUAL(change(piece, echo("{{item}} {{a.result}}")), "");
   CAF_CHECK(spec_of(piece).exec().argv(0) == "i {{item}}");
@@ -179,6 +241,24 @@ CAF_TEST(pieces that have succeeded stay when their job is corrected) {
   CAF_CHECK(state(job(id, 0)) == proto::SUCCEEDED);
   CAF_CHECK(spec_of(job(id, 1)).exec().argv(1) == "b");
   CAF_CHECK(aut.queued(job(id, 1)) && needs(job(id, 1)).weight() == 2);
+}
+
+CAF_TEST(a failed job and its corrected piece get the priority of the run) {
+  auto id = start(split_flow());
+  auto piece = first_piece(job(id, 0));
+  work(piece, proto::FAILED);
+  CAF_CHECK_EQUAL(change(piece, R"({"weight": 2})"), "");
+  CAF_CHECK_EQUAL(change(id, R"({"priority": 3})", change_mode::retry), "");
+  CAF_CHECK(aut.queued(piece) && needs(piece).weight() == 2);
+  CAF_CHECK_EQUAL(aut.row(piece).priority(), 3);
+}
+
+CAF_TEST(a piece stays corrected when its job returns to its own priority) {
+  CAF_CHECK_EQUAL(weight_of_corrected_piece(), 2u);
+}
+
+CAF_TEST(a job that is about to start gets the new priority of its run) {
+  CAF_CHECK_EQUAL(priority_of_starting_job(), 3);
 }
 
 CAF_TEST(a piece can be changed or cancelled before its turn) {
@@ -243,6 +323,16 @@ CAF_TEST(the wait for another node leaves time for the last try) {
     command(R"({"retry": {"attempts": 2}, "timeouts": {"total": "60s"}})"));
   aut.finish(failure_on(id, "n1"));
   CAF_CHECK_EQUAL(aut.row(id).node_rule().until_ms(), aut.now_ms + 30'000);
+}
+
+CAF_TEST(grown memory stays booked after a node rule is lifted) {
+  CAF_CHECK_EQUAL(booked_mib_after_growth(), 32u);
+}
+
+CAF_TEST(in format 26 changes give the rows that older managers get) {
+  CAF_CHECK(fixture{dependencies_format}.weight_of_corrected_piece() < 2);
+  CAF_CHECK(fixture{dependencies_format}.priority_of_starting_job() == 0);
+  CAF_CHECK(fixture{dependencies_format}.booked_mib_after_growth() == 16);
 }
 
 CAF_TEST(a task that has failed on two nodes avoids neither) {

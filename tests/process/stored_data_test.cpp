@@ -89,6 +89,15 @@ struct fixture : stored_data {
     CAF_CHECK(eventually([&] { return says({"logs", "1.1.3"}, "kept"); }));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  void check_format_27() {
+    start();
+    check_tasks(formats / "27/tasks.json", 1);
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.1"}).code, 0);
+    CAF_CHECK(eventually([&] { return says({"logs", "1.1.3"}, "kept"); }));
+    CAF_CHECK(says({"task", "1.1.3", "--json"}, R"("priority":3)"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
 
 constexpr int64_t format_24_at = 1'798'692'335;
@@ -96,6 +105,8 @@ constexpr int64_t format_24_at = 1'798'692'335;
 constexpr int64_t format_25_at = 1'798'706'964;
 
 constexpr int64_t format_26_at = 1'798'731'721;
+
+constexpr int64_t format_27_at = 1'798'832'531;
 
 } // namespace
 
@@ -156,6 +167,18 @@ CAF_TEST(a backup of format 26 opens whole) {
   set_date(format_26_at);
   restore(formats / "26/backup.coppice.zst");
   check_format_26();
+}
+
+CAF_TEST(a data folder of format 27 opens whole) {
+  set_date(format_27_at);
+  unpack(formats / "27/data.tar.zst");
+  check_format_27();
+}
+
+CAF_TEST(a backup of format 27 opens whole) {
+  set_date(format_27_at);
+  restore(formats / "27/backup.coppice.zst");
+  check_format_27();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
