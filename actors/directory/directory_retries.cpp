@@ -42,7 +42,8 @@ void warn_of_changes(const proto::Reply& found, proto::RetryReply& out) {
                         ? "cannot check whether " + origin.flow()
                             + " has changed: " + found.error().message()
                         : warn_of_change(origin, latest);
-    item.set_warning(known->second);
+    auto has_both = !item.warning().empty() && !known->second.empty();
+    item.mutable_warning()->append((has_both ? ". " : "") + known->second);
     item.clear_origin();
   }
 }

@@ -444,8 +444,7 @@ struct task_tracker_state {
 
   /// Proposes a retry, and answers for each of its tasks.
   caf::result<proto::Reply> propose_retry(result<proto::RetryCommand> x,
-                                          const std::string& by,
-                                          const std::string& warning = {});
+                                          const std::string& by);
 
   /// Proposes *x* and answers with what *f* makes of the outcome, or with its
   /// error.

@@ -6,7 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "planning/runs/renewal_warnings.hpp"
+#include "planning/runs/retry_warnings.hpp"
 #include "planning/runs/run_retries.hpp"
 #include "runtime/dispatch/explain.hpp"
 #include "runtime/lease/lease_rules.hpp"
@@ -363,24 +363,24 @@ task_tracker_state::retry(const proto::RetryLatestRequest& x,
                                                            : scripts_format);
       !known)
     return refusal(known.error());
-  std::string warning;
   auto planned = store->read([&](const table_view& view, uint64_t) {
-    auto out = plan_retry(view, x, options.max_payload_bytes);
-    if (out)
-      warning = warn_of_renewal(view, out.value());
-    return out;
+    return plan_retry(view, x, options.max_payload_bytes);
   });
   if (!planned)
     return refusal(planned.error());
-  return propose_retry(std::move(planned.value()), by, warning);
+  return propose_retry(std::move(planned.value()), by);
 }
 
 caf::result<proto::Reply>
 task_tracker_state::propose_retry(result<proto::RetryCommand> x,
-                                  const std::string& by,
-                                  const std::string& warning) {
+                                  const std::string& by) {
   if (!x)
     return refusal(x.error());
+  auto warning = store->read([&](const table_view& view, uint64_t) {
+    return warn_of_retry(view, x.value());
+  });
+  if (!warning)
+    return refusal(warning.error());
   std::vector<task_id> ids;
   for (auto& id : x.value().ids())
     ids.push_back(from_ref(id));
@@ -398,7 +398,7 @@ task_tracker_state::propose_retry(result<proto::RetryCommand> x,
                    if (said.has_error())
                      return;
                    ready.push_back({id.product, said.task_class()});
-                   item.set_warning(warning);
+                   item.set_warning(warning.value());
                  });
     mark_ready(ready);
     if (!keeps_specs)

@@ -2,7 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "planning/node_rule_review.hpp"
-#include "planning/runs/renewal_warnings.hpp"
+#include "planning/runs/retry_warnings.hpp"
 #include "storage/query/checkpoint_query.hpp"
 #include "storage/query/task_query.hpp"
 #include "tests/planning/change_fixture.hpp"
@@ -127,7 +127,7 @@ struct fixture : test::change_fixture {
 
   std::string warning_for(const proto::RetryCommand& x) const {
     return aut.read(
-      [&](const table_view& view) { return warn_of_renewal(view, x); });
+      [&](const table_view& view) { return warn_of_retry(view, x); });
   }
 };
 
@@ -255,6 +255,34 @@ CAF_TEST(a failed job and its corrected piece get the priority of the run) {
 
 CAF_TEST(a piece stays corrected when its job returns to its own priority) {
   CAF_CHECK_EQUAL(weight_of_corrected_piece(), 2u);
+}
+
+CAF_TEST(a retry warns if it discards the change of a piece) {
+  auto x = flow_with("first");
+  auto& b = add(x, "b", {"a"});
+  *b.mutable_task() = command(R"({"retry": {"attempts": 1}})");
+  b.set_split("1");
+  auto id = start(x);
+  work(job(id, 0), proto::SUCCEEDED);
+  auto piece = first_piece(job(id, 1));
+  work(piece, proto::FAILED);
+  auto rerun = [&](uint32_t place, proto::RetryHow how) {
+    proto::RetryCommand y;
+    *y.add_ids() = id;
+    y.add_jobs(place);
+    y.set_how(how);
+    return warning_for(y);
+  };
+  auto latest = [&] { return warning_for(unwrap(plan_latest(id, {x}))); };
+  CAF_CHECK(rerun(1, proto::ONLY_THESE).empty());
+  CAF_CHECK_EQUAL(change(piece, R"({"weight": 2})"), "");
+  CAF_CHECK(has(rerun(1, proto::ONLY_THESE), "/b loses the changes"));
+  CAF_CHECK(has(rerun(0, proto::AND_BEHIND), "/b loses the changes"));
+  CAF_CHECK(rerun(0, proto::ONLY_THESE).empty());
+  CAF_CHECK(rerun(1, proto::LEAVE_OUT).empty());
+  CAF_CHECK(latest().empty());
+  b.mutable_task()->set_weight(3);
+  CAF_CHECK(has(latest(), "/b loses the changes"));
 }
 
 CAF_TEST(a job that is about to start gets the new priority of its run) {

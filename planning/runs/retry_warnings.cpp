@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "planning/runs/renewal_warnings.hpp"
+#include "planning/runs/retry_warnings.hpp"
 
 #include "planning/changes/change_target.hpp"
+#include "runtime/flow/flow_plan.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/message_text.hpp"
@@ -14,6 +15,7 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -23,6 +25,25 @@ namespace {
 
 /// Number of jobs that one warning describes.
 constexpr size_t max_described_jobs = 5;
+
+/// Returns whether a user has changed a single piece of a job, or of any job in
+/// a nested run.
+bool has_changed_pieces(const table_view& view, const task_id& job) {
+  auto row = get_task(view, job);
+  if (!row || !row->has_job())
+    return false;
+  auto parts = parts_of(job, *row);
+  if (!row->job().flow())
+    return !get_listed(view, task_list::changed_pieces, parts).empty();
+  for (uint32_t i = 0; i < parts.count; ++i)
+    if (has_changed_pieces(view, parts.at(i)))
+      return true;
+  return false;
+}
+
+std::string lost_changes_warning(const std::string& job) {
+  return job + " loses the changes to its single pieces";
+}
 
 /// Compares the jobs of a run, and of the runs in it, with new definitions.
 class definition_comparison {
@@ -53,14 +74,8 @@ public:
     }
   }
 
-  std::string text() const {
-    std::string out;
-    for (size_t i = 0; i < std::min(warnings_.size(), max_described_jobs); ++i)
-      out += (i > 0 ? ". " : "") + warnings_[i];
-    if (warnings_.size() > max_described_jobs)
-      out += ". " + std::to_string(warnings_.size() - max_described_jobs)
-             + " more jobs are affected";
-    return out;
+  const std::vector<std::string>& warnings() const {
+    return warnings_;
   }
 
 private:
@@ -82,6 +97,9 @@ private:
       warnings_.push_back(job.path
                           + " gets its options from the definition again, not "
                             "from 'coppice change'");
+    before.set_priority(now.task().priority());
+    if (!is_same_task(before, now.task()) && has_changed_pieces(view_, job.id))
+      warnings_.push_back(lost_changes_warning(job.path));
     auto can_keep
       = old.split() == now.split() && has_same_shape(before, now.task());
     if (can_keep && (keeps_progress_ || may_keep_progress(before, now.task())))
@@ -116,18 +134,71 @@ private:
   std::vector<std::string> warnings_;
 };
 
+std::vector<std::string> warn_of_new_definition(const table_view& view,
+                                                const task_id& run,
+                                                const proto::RetryCommand& x) {
+  proto::TaskSpec spec;
+  if (x.spec().empty() || !parse_message(spec, x.spec()))
+    return {};
+  definition_comparison comparison{view, spec.flow(), x.keeps_progress()};
+  comparison.add_run(run, to_string(run), spec.flow().flow());
+  return comparison.warnings();
+}
+
+/// Returns the positions of the jobs that `--only` or `--from` starts from
+/// scratch.
+/// @pre *x* names at least one job.
+std::set<uint32_t> jobs_to_rerun(const proto::Flow& flow,
+                                 const proto::RetryCommand& x) {
+  std::set<uint32_t> out{x.jobs().begin(), x.jobs().end()};
+  auto plan = order_jobs(flow);
+  if (!plan || x.how() == proto::ONLY_THESE)
+    return out;
+  auto is_rerun = [&](uint32_t job) { return out.contains(job); };
+  for (auto& job : plan.value().jobs)
+    if (*out.begin() < job.leading || std::ranges::any_of(job.after, is_rerun))
+      out.insert(static_cast<uint32_t>(job.place));
+  return out;
+}
+
+std::vector<std::string> warn_of_rerun_jobs(const table_view& view,
+                                            const task_id& run,
+                                            const proto::RetryCommand& x) {
+  if (x.jobs().empty() || x.how() == proto::LEAVE_OUT)
+    return {};
+  auto row = get_task(view, run);
+  auto spec = spec_reader{}.read(view, run);
+  if (!row || !spec)
+    return {};
+  auto& flow = spec->flow().flow();
+  std::vector<std::string> out;
+  for (auto i : jobs_to_rerun(flow, x))
+    if (has_changed_pieces(view, parts_of(run, *row).at(i)))
+      out.push_back(
+        lost_changes_warning(to_string(run) + '/'
+                             + flow.jobs(static_cast<int>(i)).name())
+        + ", because it starts from scratch; a plain 'coppice retry' would "
+          "have kept them");
+  return out;
+}
+
 } // namespace
 
-std::string warn_of_renewal(const table_view& view,
-                            const proto::RetryCommand& x) {
-  proto::TaskSpec spec;
-  if (x.ids().empty() || get_format(view) < changes_format
-      || !parse_message(spec, x.spec()))
+std::string warn_of_retry(const table_view& view,
+                          const proto::RetryCommand& x) {
+  if (x.ids().empty() || get_format(view) < changes_format)
     return {};
-  auto id = to_attempt_key(x.ids(0), 0).task;
-  definition_comparison review{view, spec.flow(), x.keeps_progress()};
-  review.add_run(id, to_string(id), spec.flow().flow());
-  return review.text();
+  auto run = to_attempt_key(x.ids(0), 0).task;
+  auto all = warn_of_new_definition(view, run, x);
+  for (auto& text : warn_of_rerun_jobs(view, run, x))
+    all.push_back(std::move(text));
+  std::string out;
+  for (size_t i = 0; i < std::min(all.size(), max_described_jobs); ++i)
+    out += (i > 0 ? ". " : "") + all[i];
+  if (all.size() > max_described_jobs)
+    out += ". " + std::to_string(all.size() - max_described_jobs)
+           + " more jobs are affected";
+  return out;
 }
 
 } // namespace coppice
