@@ -63,8 +63,9 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
   auto is_direct = x.group().empty() && x.role() == proto::TOKEN_ROLE_UNKNOWN;
   auto answer = [this, promise, is_direct,
                  is_stale = x.stale()](proto::Reply& reply) mutable {
+    auto is_incomplete = reply.has_nodes() && reply.is_cut_off();
     reply.set_is_cut_off((reply.has_shards() || reply.has_nodes()) && !is_stale
-                         && is_cut_off());
+                         && (is_incomplete || is_cut_off()));
     if (reply.has_stop() && is_direct)
       reply.mutable_stop()->set_is_forwarded(reply.stop().node()
                                              != options.node);

@@ -140,12 +140,15 @@ void directory_state::list_nodes(const proto::NodesRequest& x,
             });
   };
   ask(cluster_group, wanted, [this, wanted, finish](proto::Reply& reply) {
+    // The leader's own flag is about groups that this manager asks itself.
+    reply.clear_is_cut_off();
     if (!reply.has_error() || !monitor)
       return finish(std::move(reply));
     auto why
       = "No leader of the cluster answers: " + reply.error().message() + ".";
     deliver(monitor, wanted, [why, finish](proto::Reply& own) {
       own.mutable_nodes()->add_notes(why);
+      own.set_is_cut_off(true);
       finish(std::move(own));
     });
   });

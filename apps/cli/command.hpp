@@ -65,6 +65,10 @@ public:
   /// @returns Whether *reply* is set.
   bool ask(proto::Request request, proto::Reply& reply, exit_code& code);
 
+  /// Like `ask`, for an answer that has already arrived.
+  bool take_reply(result<proto::Reply> answer, proto::Reply& reply,
+                  exit_code& code);
+
   /// Checks that the cluster has a table format, as `ask` does: older managers
   /// ignore the fields that they do not know.
   bool expect_format(format_need need, exit_code& code);

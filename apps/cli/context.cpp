@@ -52,7 +52,11 @@ client& context::cluster() {
 
 bool context::ask(proto::Request request, proto::Reply& reply,
                   exit_code& code) {
-  auto answer = cluster().ask(std::move(request));
+  return take_reply(cluster().ask(std::move(request)), reply, code);
+}
+
+bool context::take_reply(result<proto::Reply> answer, proto::Reply& reply,
+                         exit_code& code) {
   if (!answer) {
     code = complain_of_silence(answer.error());
     return false;

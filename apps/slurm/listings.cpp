@@ -132,7 +132,7 @@ const option_table& sinfo_options() {
 
 command_result sinfo(session& self, const parsed_options& options) {
   self.warn(describe_without_effect(options.without_effect));
-  auto cluster = self.nodes();
+  auto cluster = self.complete_nodes();
   if (!cluster)
     return cluster.error();
   return print_table(render_partitions(

@@ -3,17 +3,32 @@
 
 #include "apps/slurm/session.hpp"
 
+#include "apps/cli/complete_nodes.hpp"
 #include "apps/commands/commands.hpp"
 #include "runtime/text/printable.hpp"
 
 #include <pwd.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cstdlib>
 #include <iostream>
 
 namespace coppice::slurm {
+
+namespace {
+
+result<proto::Reply> checked_reply(result<proto::Reply> reply) {
+  if (!reply)
+    return error{ec::unreachable,
+                 "Unable to contact the cluster: " + reply.error().message};
+  if (reply.value().has_error())
+    return error{ec::conflict, reply.value().error().message()};
+  return reply;
+}
+
+} // namespace
 
 result<context*> session::cluster() {
   if (!context_) {
@@ -27,20 +42,28 @@ result<context*> session::cluster() {
 
 result<proto::Reply> session::ask(proto::Request request) {
   auto ctx = cluster();
-  auto reply
-    = ctx ? ctx.value()->cluster().ask(std::move(request)) : ctx.error();
-  if (!reply)
-    return error{ec::unreachable,
-                 "Unable to contact the cluster: " + reply.error().message};
-  if (reply.value().has_error())
-    return error{ec::conflict, reply.value().error().message()};
-  return reply;
+  return checked_reply(ctx ? ctx.value()->cluster().ask(std::move(request))
+                           : ctx.error());
 }
 
 result<proto::NodesReply> session::nodes() {
   proto::Request request;
   request.mutable_nodes();
   auto reply = ask(std::move(request));
+  if (!reply)
+    return reply.error();
+  auto& list = *reply.value().mutable_nodes();
+  if (reply.value().is_cut_off()
+      && std::ranges::none_of(list.nodes(), &proto::Node::worker))
+    return complete_nodes(client_options{}.persistence);
+  return std::move(list);
+}
+
+result<proto::NodesReply>
+session::complete_nodes(std::chrono::milliseconds timeout) {
+  auto ctx = cluster();
+  auto reply = checked_reply(
+    ctx ? ask_complete_nodes(ctx.value()->cluster(), timeout) : ctx.error());
   if (!reply)
     return reply.error();
   return std::move(*reply.value().mutable_nodes());

@@ -24,7 +24,13 @@ public:
   /// Sends a request. A refusal of the whole request is an error.
   result<proto::Reply> ask(proto::Request request);
 
+  /// Lists the nodes. Without a leader, a manager's last copy of the list is
+  /// enough if it has any workers.
   result<proto::NodesReply> nodes();
+
+  /// Lists the nodes with their current state and work.
+  result<proto::NodesReply> complete_nodes(std::chrono::milliseconds timeout
+                                           = client_options{}.patience);
 
   /// Prints "NAME: TEXT" as one line of standard error.
   void report(const std::string& text) const;

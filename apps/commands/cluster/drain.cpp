@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/complete_nodes.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/service/drain_progress.hpp"
@@ -36,14 +37,9 @@ void declare_drain(po::options_description& x) {
     "wait", "wait until nothing runs on the node any more");
 }
 
-/// Fetches the nodes into *all*.
-/// @returns The entry of *node*; null after a complaint.
-const proto::Node* look(context& ctx, const std::string& node,
-                        proto::Reply& all, exit_code& code) {
-  proto::Request request;
-  request.mutable_nodes();
-  if (!ctx.ask(std::move(request), all, code))
-    return nullptr;
+/// Returns the entry of *node*; null after an error message.
+const proto::Node* listed_node(context& ctx, const std::string& node,
+                               const proto::Reply& all, exit_code& code) {
   for (auto& x : all.nodes().nodes())
     if (x.name() == node)
       return &x;
@@ -85,7 +81,11 @@ exit_code await_empty(context& ctx, const std::string& node) {
     proto::Reply services;
     proto::Request request;
     request.mutable_services();
-    auto* x = look(ctx, node, nodes, code);
+    auto answer
+      = ask_complete_nodes(ctx.cluster(), ctx.connection().persistence);
+    if (!ctx.take_reply(std::move(answer), nodes, code))
+      return code;
+    auto* x = listed_node(ctx, node, nodes, code);
     if (!x
         || (x->leased() == 0 && !ctx.ask(std::move(request), services, code)))
       return code;
@@ -123,12 +123,18 @@ exit_code drain(context& ctx, const drain_order& x) {
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
-  proto::Reply nodes;
-  auto* now = look(ctx, x.node, nodes, code);
+  proto::Request query;
+  query.mutable_nodes();
+  if (!ctx.ask(std::move(query), reply, code))
+    return code;
+  auto* now = listed_node(ctx, x.node, reply, code);
   if (!now)
     return code;
   ctx.out << drain_note(*now, now_ms()) << "\n";
   ctx.out.flush();
+  if (reply.is_cut_off() && !x.waits)
+    ctx.complain(
+      "warning: a leader is missing, so more tasks may be running on the node");
   return x.waits ? await_empty(ctx, x.node) : code;
 }
 

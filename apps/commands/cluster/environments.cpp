@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/complete_nodes.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
@@ -35,10 +36,9 @@ void declare_environments(boost::program_options::options_description& x) {
 /// Lists the healthy workers in *out*, and warns about those that are down.
 bool find_workers(context& ctx, std::vector<std::string>& out,
                   exit_code& code) {
-  proto::Request request;
-  request.mutable_nodes();
   proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
+  auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience);
+  if (!ctx.take_reply(std::move(answer), reply, code))
     return false;
   for (auto& x : reply.nodes().nodes())
     if (!x.tools().empty() && x.state() == "healthy")

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/complete_nodes.hpp"
 #include "apps/render/text.hpp"
 
 namespace coppice {
@@ -20,11 +21,10 @@ exit_code forget(context& ctx, const std::string& node) {
 }
 
 exit_code forget_down(context& ctx) {
-  proto::Request request;
-  request.mutable_nodes();
   proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
+  auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience);
+  if (!ctx.take_reply(std::move(answer), reply, code))
     return code;
   for (auto& x : reply.nodes().nodes()) {
     if ((x.state() != "down" && x.state() != "left") || x.manager()

@@ -232,6 +232,34 @@ CAF_TEST(stop asks other managers only if the request was forwarded) {
   }
 }
 
+CAF_TEST(commands do not act on an incomplete list of nodes) {
+  using words = std::vector<std::string>;
+  for (auto& line :
+       {words{"drain", "--wait", "w1"}, words{"stop", "--wait", "w1"},
+        words{"forget", "--down"}, words{"environments"}}) {
+    std::atomic<int> polls{0};
+    node.reset();
+    node = std::make_unique<test::fake_node>(
+      [&](const proto::Request& x) {
+        proto::Reply reply;
+        if (!x.has_nodes())
+          return reply;
+        auto& list = *reply.mutable_nodes();
+        reply.set_is_cut_off(++polls < 3);
+        if (!reply.is_cut_off()) {
+          list.add_nodes()->set_name("w1");
+          list.mutable_nodes(0)->set_state("left");
+        }
+        return reply;
+      },
+      port);
+    CAF_MESSAGE(line[0]);
+    CAF_CHECK(run(line) == exit_code::success);
+    CAF_CHECK(polls >= 3);
+    node.reset();
+  }
+}
+
 CAF_TEST(stop warns of an empty name) {
   run({"stop"});
   CAF_CHECK(!complains("warning"));

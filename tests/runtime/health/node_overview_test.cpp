@@ -31,3 +31,10 @@ CAF_TEST(a node is what its list and the shards say of it) {
   CAF_CHECK_EQUAL(nodes.nodes(0).notes(1), "It is quarantined.");
   CAF_CHECK_EQUAL(nodes.nodes(1).name(), "n2");
 }
+
+CAF_TEST(a list without the work of the nodes is marked as incomplete) {
+  proto::Reply work;
+  CAF_CHECK(!node_overview({}, work).is_cut_off());
+  work.mutable_error()->set_message("no leader");
+  CAF_CHECK(node_overview({}, work).is_cut_off());
+}

@@ -1,0 +1,32 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/cli/complete_nodes.hpp"
+
+#include "actors/replies.hpp"
+
+#include <thread>
+
+namespace coppice {
+
+result<proto::Reply> ask_complete_nodes(client& cluster,
+                                        std::chrono::milliseconds timeout) {
+  auto deadline = std::chrono::steady_clock::now() + timeout;
+  proto::Request request;
+  request.mutable_nodes();
+  for (;;) {
+    auto reply = cluster.ask(request);
+    if (!reply || !reply.value().is_cut_off())
+      return reply;
+    // A note on a missing leader comes last.
+    auto& notes = reply.value().nodes().notes();
+    if (std::chrono::steady_clock::now() >= deadline)
+      return refusal(
+        ec::not_leader,
+        "the list of nodes is incomplete, because a leader is missing"
+          + (notes.empty() ? "" : ". " + *notes.rbegin()));
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+  }
+}
+
+} // namespace coppice
