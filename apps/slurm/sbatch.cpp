@@ -5,6 +5,7 @@
 #include "apps/commands/task/follow_run.hpp"
 #include "apps/commands/task/split_option.hpp"
 #include "apps/slurm/job_query.hpp"
+#include "config/slurm/allocation.hpp"
 #include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_step.hpp"
@@ -20,6 +21,7 @@
 #include <csignal>
 #include <ctime>
 #include <iostream>
+#include <thread>
 
 // Submits jobs: sbatch, and srun outside of a job.
 
@@ -132,11 +134,26 @@ void warn_of_missing_folders(session& self, const parsed_options& options) {
                        + in_quotes(parent.native()) + " exists when it starts");
 }
 
+/// Lists the nodes. A new leader learns their sizes only from their next
+/// keep-alives, so this waits briefly if the job depends on those sizes.
+result<proto::NodesReply> nodes_for_job(session& self,
+                                        const parsed_options& options) {
+  constexpr auto max_retries = 50;
+  for (auto retries = 0;; ++retries) {
+    auto cluster = self.nodes();
+    auto plan
+      = cluster ? plan_allocation(options, cluster.value()) : cluster.error();
+    if (!plan || !plan.value().is_provisional || retries == max_retries)
+      return cluster;
+    std::this_thread::sleep_for(std::chrono::milliseconds{100});
+  }
+}
+
 result<proto::TaskSpec> build_spec(session& self, const parsed_options& options,
                                    const job_script& script,
                                    const directives& lines) {
   auto who = describe_submitter(self);
-  auto cluster = who ? self.nodes() : who.error();
+  auto cluster = who ? nodes_for_job(self, options) : who.error();
   auto job = cluster
                ? translate_job(options, script, who.value(), cluster.value())
                : cluster.error();

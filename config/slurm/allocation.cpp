@@ -60,10 +60,14 @@ public:
           &self::choose_partition, &self::choose_features, &self::check_size})
       if (auto okay = (this->*step)(); !okay)
         return okay.error();
+    warn_of_unknown_size();
     return std::move(out_);
   }
 
 private:
+  /// Whether a node is large enough for the job.
+  enum class fit { yes, unknown, no };
+
   result<> count_tasks() {
     auto tasks = parse_task_count(options_, 1);
     auto gpus
@@ -152,19 +156,29 @@ private:
     return ok();
   }
 
-  bool fits(const proto::Node& x) const {
+  fit fit_of(const proto::Node& x) const {
+    if (x.slots() < out_.slots)
+      return fit::no;
+    if (!wants_all_ram_ && out_.ram_mib == 0 && out_.gpus.count == 0)
+      return fit::yes;
     // A node that is down does not report its memory and GPUs.
-    return x.slots() >= out_.slots
-           && (!x.has_resources()
-               || (x.resources().ram_bytes() >> 20 >= out_.ram_mib
-                   && x.resources().gpus() >= out_.gpus.count));
+    if (!x.has_resources())
+      return fit::unknown;
+    auto has_enough = x.resources().ram_bytes() >> 20 >= out_.ram_mib
+                      && x.resources().gpus() >= out_.gpus.count;
+    return has_enough ? fit::yes : fit::no;
   }
 
-  /// Chooses the first set of labels that a large enough node has, or else the
-  /// first set that any node has, and makes the job require those labels.
+  bool has_fit(const node_list& nodes, fit wanted) const {
+    return std::ranges::any_of(nodes,
+                               [&](auto* x) { return fit_of(*x) == wanted; });
+  }
+
+  /// Chooses the first set of labels among those whose nodes fit best, and
+  /// makes the job require those labels.
   /// @returns The index of the chosen set; the number of sets if none matches.
   size_t require_any(const std::vector<words>& alternatives) {
-    for (auto must_fit : {true, false})
+    for (auto wanted : {fit::yes, fit::unknown, fit::no})
       for (size_t i = 0; i < alternatives.size(); ++i) {
         auto& labels = alternatives[i];
         auto nodes = nodes_;
@@ -172,8 +186,7 @@ private:
           return !std::ranges::all_of(
             labels, [&](auto& y) { return has_label(*x, y); });
         });
-        if (std::ranges::none_of(
-              nodes, [&](auto* x) { return !must_fit || fits(*x); }))
+        if (!has_fit(nodes, wanted))
           continue;
         nodes_ = std::move(nodes);
         out_.labels.insert(out_.labels.end(), labels.begin(), labels.end());
@@ -230,7 +243,7 @@ private:
   }
 
   result<> check_size() {
-    std::erase_if(nodes_, [this](auto* x) { return !fits(*x); });
+    std::erase_if(nodes_, [this](auto* x) { return fit_of(*x) == fit::no; });
     auto size = to_string(resources{out_.slots, out_.ram_mib, out_.gpus.count});
     auto is_exclusive
       = options_.has("exclusive") && options_.text("exclusive").empty();
@@ -246,12 +259,23 @@ private:
     if (is_exclusive) {
       out_.slots = std::min(
         std::ranges::max(nodes_, {}, &proto::Node::slots)->slots(), 1'000u);
-      std::erase_if(nodes_, [this](auto* x) { return !fits(*x); });
+      std::erase_if(nodes_, [this](auto* x) { return fit_of(*x) == fit::no; });
     }
     for (auto* x : wants_all_ram_ ? nodes_ : node_list{})
       if (auto mib = x->resources().ram_bytes() >> 20; mib > 0)
         out_.ram_mib = out_.ram_mib == 0 ? mib : std::min(out_.ram_mib, mib);
     return ok();
+  }
+
+  void warn_of_unknown_size() {
+    if (nodes_.empty() || has_fit(nodes_, fit::yes))
+      return;
+    out_.is_provisional = std::ranges::any_of(
+      nodes_, [](auto* x) { return x->state() == "healthy"; });
+    out_.warnings.push_back(
+      std::string{"no suitable node is reporting its memory and GPUs, so "}
+      + (wants_all_ram_ ? "the job reserves no memory"
+                        : "the job may be too large to start"));
   }
 
   const parsed_options& options_;

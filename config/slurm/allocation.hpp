@@ -28,6 +28,9 @@ struct allocation {
   std::string node;
   words excluded_nodes;
   words warnings;
+  /// The plan depends on memory or GPUs that a healthy worker has yet to
+  /// report, as after a change of the leader.
+  bool is_provisional = false;
 };
 
 /// Returns the value of a node's label; empty if it has none.

@@ -73,6 +73,17 @@ CAF_TEST(resources multiply) {
   CAF_CHECK(x.exec().resources().ram_bytes() == uint64_t{4} << 30);
 }
 
+CAF_TEST(a node of unknown size is the last choice and causes a warning) {
+  cluster.mutable_nodes(0)->clear_resources();
+  auto warning = [&](const char* line) {
+    return join_list(translate(line).value().warnings);
+  };
+  CAF_CHECK(warning("-p cpu --mem=0").ends_with("reserves no memory"));
+  CAF_CHECK(warning("--mem=1T").ends_with("too large to start"));
+  CAF_CHECK(warning("-p cpu").empty() && warning("--mem=0").empty());
+  CAF_CHECK(spec_of("-p cpu,gpu --gpus=1").labels(0) == "partition=gpu");
+}
+
 CAF_TEST(partitions and features become labels of a node that fits) {
   auto x = spec_of("-p cpu,gpu --gres=gpu:A100:2 -C 'sse|avx'");
   CAF_CHECK(join_list({x.labels().begin(), x.labels().end()})

@@ -34,6 +34,24 @@ def dependencies_survive_a_kill_of_the_leader(binary, folder, port):
         x.refuses("same product", "run", "--product=other", f"--after={first}", "--", "true")
 
 
+def a_job_gets_all_memory_right_after_a_restart_of_the_leader(binary, folder, port):
+    with SlurmCluster(binary, folder, port) as x:
+        x.first.kill()
+        x.first.start()
+        x.ask("tasks", "--patience=30s")
+        assert x.shell("srun --mem=0 printenv SLURM_MEM_PER_NODE") == "16000"
+
+
+def sinfo_fails_without_a_leader(binary, folder, port):
+    with SlurmCluster(binary, folder, port, "abc") as x:
+        for name in "abc":
+            x.nodes[name].kill()
+        x.first.start()
+        x.ask("nodes", "--patience=30s")
+        done = x.shell("sinfo", check=False)
+        assert done.returncode == 1 and not done.stdout and "leader" in done.stderr, done
+
+
 def a_last_try_does_not_wait_for_an_excluded_node(binary, folder, port):
     x = SlurmCluster(binary, folder, port)
     x.add_worker("n2")
@@ -94,4 +112,5 @@ def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
 
 side_by_side.main([dependencies_survive_a_kill_of_the_leader, a_task_saves_and_continues_at_its_attempt_timeout,
                    a_lost_job_restarts_unless_it_has_no_requeue, a_job_requeues_itself,
+                   a_job_gets_all_memory_right_after_a_restart_of_the_leader, sinfo_fails_without_a_leader,
                    a_job_is_an_ordinary_task_with_private_variables, a_last_try_does_not_wait_for_an_excluded_node])
