@@ -127,14 +127,15 @@ exit_code drain(context& ctx, const drain_order& x) {
   query.mutable_nodes();
   if (!ctx.ask(std::move(query), reply, code))
     return code;
-  auto* now = listed_node(ctx, x.node, reply, code);
-  if (!now)
+  if (reply.is_cut_off())
+    ctx.out << "Node " << printable(x.node)
+            << " gets no tasks until 'coppice release " << printable(x.node)
+            << "'; a leader is missing, so its tasks are unknown.\n";
+  else if (auto* now = listed_node(ctx, x.node, reply, code))
+    ctx.out << drain_note(*now, now_ms()) << "\n";
+  else
     return code;
-  ctx.out << drain_note(*now, now_ms()) << "\n";
   ctx.out.flush();
-  if (reply.is_cut_off() && !x.waits)
-    ctx.complain(
-      "warning: a leader is missing, so more tasks may be running on the node");
   return x.waits ? await_empty(ctx, x.node) : code;
 }
 
