@@ -39,6 +39,9 @@ constexpr auto tasks_of_worker = 64 / workers;
 /// Number of tasks without a slot.
 constexpr auto waiting_tasks = 6;
 
+/// Time for a worker to store a result after the task has logged its end.
+constexpr auto time_to_store = 4s;
+
 struct options {
   int managers = 3;
   std::chrono::seconds away{20};
@@ -51,7 +54,7 @@ options parse_options(const std::vector<std::string>& args) {
     if (args[i] == "--managers")
       result.managers = std::clamp(number, 1, 5);
     else if (args[i] == "--away")
-      result.away = std::chrono::seconds{std::max(number, 10)};
+      result.away = std::chrono::seconds{std::max(number, 20)};
     else
       throw std::invalid_argument{"what is " + args[i] + "?"};
   }
@@ -65,7 +68,8 @@ trial_options as_trial(const options& x) {
   result.managers = x.managers;
   result.workers = workers;
   // The managers must have started before it ends, even on a slow machine.
-  result.lease = 8s;
+  // They are away for longer than this.
+  result.lease = 15s;
   return result;
 }
 
@@ -119,6 +123,8 @@ private:
   std::map<std::string, std::string> ran_on_;
   /// Tasks that had ended before the managers returned.
   journal finished_;
+  /// Tasks that had ended `time_to_store` before the worker was killed.
+  journal stored_;
   /// Last age that each worker reported for its copy of the list.
   std::map<std::string, std::chrono::milliseconds> ages_;
   size_t questions_ = 0;
@@ -138,6 +144,12 @@ void autonomy::begin() {
   client_ = world_.connect();
   if (!test::eventually([&] { return world_.is_whole(*client_); }))
     throw std::runtime_error{"the cluster does not begin"};
+  for (auto& x : world_.workers) {
+    auto at_worker = test::connect(*x);
+    auto all = world_.cluster.nodes.size() + workers;
+    if (!test::eventually([&] { return nodes_of(*at_worker).size() == all; }))
+      throw std::runtime_error{x->name() + " does not learn of all nodes"};
+  }
   submit_tasks();
 }
 
@@ -172,6 +184,7 @@ void autonomy::be_away() {
     if (!killed && clock_type::now() > begun + options_.away / 3) {
       killed = true;
       kill_one();
+      look_at(victim());
     }
     std::this_thread::sleep_for(std::chrono::milliseconds{options_.away} / 20);
   }
@@ -202,6 +215,8 @@ void autonomy::look_at(const test::real_node& worker) {
 }
 
 void autonomy::kill_one() {
+  stored_ = read_journal(world_.journal_file());
+  std::this_thread::sleep_for(time_to_store);
   auto former = victim().node_pid();
   victim().signal_node(SIGKILL);
   auto returned = test::eventually([&] {
@@ -249,7 +264,7 @@ void autonomy::judge_task(const std::string& id, const journal& seen) {
   auto again = id + " ran on " + node + " and began " + std::to_string(times)
                + " times, attempt " + std::to_string(task.attempt())
                + " was believed";
-  auto had_ended = finished_.ended.count(id) != 0;
+  auto had_ended = stored_.ended.count(id) != 0;
   // Only the unfinished tasks of the killed worker may run again.
   if (node != victim().name())
     expect(times == 1 && task.attempt() == 1, again);

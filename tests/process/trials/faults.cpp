@@ -20,6 +20,10 @@ namespace {
 /// Longer than a lease, and than a silent connection lives.
 constexpr auto long_time = 4s;
 
+/// Maximum wait for a worker to get or lose leases. The work may have run out,
+/// so a timeout is no failure.
+constexpr auto max_lease_wait = 20s;
+
 void pause(std::chrono::milliseconds x) {
   std::this_thread::sleep_for(x);
 }
@@ -90,9 +94,17 @@ void faults::kill(const fault& x) {
 void faults::freeze(const fault& x) {
   ++done_.freezes;
   auto& victim = x.on_leader ? some_leader() : some_worker();
+  progress_.wants_load = true;
+  if (!x.on_leader)
+    test::holds_within([&] { return leases_of(victim) >= under_load / 2; },
+                       max_lease_wait);
   world_.diary.info("freezes {}", victim.name());
   auto pid = victim.signal_node(SIGSTOP);
+  progress_.wants_load = false;
   pause(long_time);
+  // An election extends all leases.
+  if (!x.on_leader)
+    test::holds_within([&] { return leases_of(victim) == 0; }, max_lease_wait);
   if (pid)
     ::kill(*pid, SIGCONT);
 }
@@ -167,6 +179,13 @@ uint32_t faults::leases() const {
   for (auto& node : nodes_of(*client_))
     n += node.connected() ? node.leased() : 0;
   return n;
+}
+
+uint32_t faults::leases_of(const real_node& worker) const {
+  for (auto& node : nodes_of(*client_))
+    if (node.name() == worker.name())
+      return node.leased();
+  return 0;
 }
 
 real_node& faults::some_leader() {

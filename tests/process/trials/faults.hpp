@@ -65,6 +65,7 @@ private:
 
   void await_wholeness(const std::string& after);
   uint32_t leases() const;
+  uint32_t leases_of(const test::real_node& worker) const;
 
   test::real_node& some_leader();
   test::real_node& some_manager();

@@ -53,6 +53,7 @@ void load::submit_all(client& c) {
     return static_cast<double>(history_.tasks.size()) / options.tasks;
   };
   while (share() < 1 || !faults_.over) {
+    auto begun = std::chrono::steady_clock::now();
     std::vector<proto::TaskSpec> batch;
     for (auto n = 1 + rng_() % 20; n > 0; --n)
       batch.push_back(make_spec());
@@ -65,6 +66,10 @@ void load::submit_all(client& c) {
     retry_some(c);
     if (options.shards > 1 && rng_() % 8 == 0)
       bind(c, some_product(), rng_() % static_cast<uint32_t>(options.shards));
+    // This rate fills all slots, and builds no long queue while a fault waits
+    // for a node to restart.
+    if (faults_.wants_load)
+      std::this_thread::sleep_until(begun + 50ms);
     // The faults set the pace, so that each of them meets live tasks.
     while (faults_.may_wait(share()))
       std::this_thread::sleep_for(5ms);

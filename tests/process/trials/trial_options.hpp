@@ -3,9 +3,10 @@
 
 #pragma once
 
+#include "tests/support/seeds.hpp"
+
 #include <chrono>
 #include <cstdint>
-#include <random>
 #include <string>
 #include <vector>
 
@@ -28,7 +29,7 @@ struct trial_options {
   std::chrono::milliseconds lease{2'000};
   /// Pause between the end of one fault and the next one.
   std::chrono::milliseconds pause{1'000};
-  uint32_t seed = std::random_device{}();
+  uint32_t seed = test::first_seed();
 };
 
 /// Reads `--managers 3 --kills 8 ...`.

@@ -11,6 +11,7 @@
 #include <algorithm>
 #include <map>
 #include <sstream>
+#include <stdexcept>
 
 namespace coppice::trial {
 
@@ -114,7 +115,14 @@ std::vector<std::string> world::crashes() const {
 std::vector<proto::Node> nodes_of(client& c) {
   proto::Request request;
   request.mutable_nodes();
-  auto reply = test::ask(c, request);
+  proto::Reply reply;
+  // During an election, the list has no leases and no counts.
+  auto is_complete = test::eventually([&] {
+    reply = test::ask(c, request);
+    return !reply.is_cut_off();
+  });
+  if (!is_complete)
+    throw std::runtime_error{"the list of nodes stays incomplete"};
   auto& xs = reply.nodes().nodes();
   return {xs.begin(), xs.end()};
 }
