@@ -45,6 +45,10 @@ struct testimony {
   std::vector<std::string> faults;
 };
 
+/// A pause with which clients use little processor time, while some request
+/// still meets each restart.
+inline constexpr auto gentle_pause = std::chrono::milliseconds{50};
+
 /// Options of the clients.
 struct counting_options {
   uint16_t port = 0;

@@ -10,6 +10,8 @@
 //
 //   regeneration_latency [REGENERATIONS] [LIMIT_MS]
 //                              of each kind, default 20; default 1000, 0: none
+//
+// Without a limit it suits a busy machine: fewer requests, and longer timeouts.
 
 #include "tests/process/trials/counting.hpp"
 #include "tests/process/trials/regeneration_place.hpp"
@@ -75,7 +77,7 @@ public:
     how.port = place_.http();
     how.service = place_.service();
     how.clients = 4;
-    how.pause = 5ms;
+    how.pause = limit_ms_ > 0 ? 5ms : gentle_pause;
     counting_clients clients{how};
     span quiet{trial_clock::now(), {}};
     std::this_thread::sleep_for(rest * static_cast<int>(count_));
@@ -163,7 +165,7 @@ private:
   size_t count_;
   double limit_ms_;
   double slowest_ = 0;
-  regeneration_place place_{"ledger", LEDGER_NODE_BINARY};
+  regeneration_place place_{"ledger", limit_ms_ <= 0, LEDGER_NODE_BINARY};
   uint64_t last_ = 0;
   std::vector<std::vector<proto::RegenerationRow>> rows_;
 };

@@ -38,7 +38,7 @@ std::function<bool()> trying(std::function<bool()> f) {
 
 } // namespace
 
-regeneration_place::regeneration_place(std::string service,
+regeneration_place::regeneration_place(std::string service, bool is_gentle,
                                        const std::string& binary)
   : service_(std::move(service)),
     cluster_({}, names, nullptr, binary) {
@@ -48,6 +48,14 @@ regeneration_place::regeneration_place(std::string service,
       {"node.roles", "gateway"},
       {"worker.managers", cluster_.addresses()},
       {"http.listen", "127.0.0.1:" + std::to_string(http_)}});
+  if (!is_gentle)
+    return;
+  gateway_->set("net.timeout", "10s");
+  for (auto& x : cluster_.nodes) {
+    x->set("net.timeout", "10s");
+    x->set("keepalive.limit", "10s");
+    x->set("raft.election_timeout", "3s");
+  }
 }
 
 void regeneration_place::start() {

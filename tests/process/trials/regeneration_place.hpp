@@ -21,9 +21,11 @@ inline constexpr auto end_of_regeneration = std::chrono::minutes{4};
 class regeneration_place {
 public:
   /// @param service Name of the only service.
+  /// @param is_gentle Whether timeouts are so long that a busy machine causes
+  ///                  no election and no lost connection.
   /// @param binary The program of managers and workers. It has the service.
-  explicit regeneration_place(std::string service,
-                              const std::string& binary = COPPICE_BINARY);
+  regeneration_place(std::string service, bool is_gentle,
+                     const std::string& binary = COPPICE_BINARY);
 
   /// Starts all nodes, declares the service, and waits until it answers.
   void start();

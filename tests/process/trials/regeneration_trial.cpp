@@ -14,13 +14,16 @@
 //   the median of its memory without files over the last quarter of all samples
 //   exceeds that of the second quarter by 5 % and 4 MiB at most.
 //
-//   regeneration_trial [--regenerations N | --seconds N] [--seed N]
+//   regeneration_trial [--regenerations N | --seconds N] [--seed N] [--gentle]
 //                                                  default 200 regenerations
+//
+// --gentle is for a busy machine: fewer requests, and longer timeouts.
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "tests/process/trials/counting.hpp"
 #include "tests/process/trials/regeneration_place.hpp"
+#include "tests/support/seeds.hpp"
 
 #include <signal.h>
 
@@ -56,11 +59,13 @@ constexpr int latest_start_ms = 1'000;
 struct options {
   size_t regenerations = 200;
   std::optional<std::chrono::seconds> time;
-  uint32_t seed = std::random_device{}();
+  uint32_t seed = first_seed();
+  bool is_gentle = false;
 };
 
-options parse_options(const std::vector<std::string>& args) {
+options parse_options(std::vector<std::string> args) {
   options out;
+  out.is_gentle = std::erase(args, "--gentle") > 0;
   for (size_t i = 0; i < args.size(); i += 2) {
     auto number = i + 1 < args.size() ? std::atoi(args[i + 1].c_str()) : 0;
     if (number > 0 && args[i] == "--regenerations")
@@ -116,7 +121,7 @@ public:
     gateway_pid_ = place_.gateway().node_pid().value();
     counting_options how;
     how.port = place_.http();
-    how.pause = 5ms;
+    how.pause = how_.is_gentle ? gentle_pause : 5ms;
     counting_clients clients{how};
     auto end = trial_clock::now() + how_.time.value_or(24h);
     for (size_t i = 0; i < how_.regenerations && trial_clock::now() < end; ++i)
@@ -304,7 +309,7 @@ private:
 
   options how_;
   std::minstd_rand rng_;
-  regeneration_place place_{"counter"};
+  regeneration_place place_{"counter", how_.is_gentle};
   pid_t gateway_pid_ = -1;
 
   /// Number of the last regeneration that was recorded.

@@ -6,8 +6,10 @@
 // cluster is killed every two seconds. At the end, the counter has counted each
 // id once, and no two additions got the same answer.
 //
-//   service_trial [SECONDS] [owner|gateway|manager]...
+//   service_trial [SECONDS] [owner|gateway|manager]... [--gentle]
 //                                      default 60 owner; victims take turns
+//
+// With --gentle, clients pause between their requests.
 
 #include "tests/process/support/real_node.hpp"
 #include "tests/process/trials/counting.hpp"
@@ -49,6 +51,7 @@ public:
       w2_(folder_.path(), "w2", member_settings("worker", manager_)),
       gateway_(folder_.path(), "g1", member_settings("gateway", manager_)) {
     gateway_.set("http.listen", "127.0.0.1:" + std::to_string(http_));
+    gateway_.set("http.dashboard", "127.0.0.1:0");
     for (auto* x : {&manager_, &w1_, &w2_, &gateway_})
       x->start();
   }
@@ -106,15 +109,18 @@ void report(const testimony& said, size_t kills) {
 }
 
 /// @returns whether everything was counted once.
-bool run(std::chrono::seconds time, const std::vector<std::string>& victims) {
+bool run(std::chrono::seconds time, const std::vector<std::string>& victims,
+         bool is_gentle) {
   service_cluster cluster;
   cluster.apply_counter();
   counting_options how;
   how.port = cluster.http();
+  how.pause = is_gentle ? gentle_pause : 0ms;
   counting_clients clients{how};
   size_t kills = 0;
   auto end = trial_clock::now() + time;
-  for (size_t turn = 0; trial_clock::now() < end; ++turn) {
+  for (size_t turn = 0; turn < victims.size() || trial_clock::now() < end;
+       ++turn) {
     std::this_thread::sleep_for(kill_pause);
     kills += cluster.kill(victims[turn % victims.size()]) ? 1 : 0;
   }
@@ -139,12 +145,13 @@ int main(int argc, char** argv) {
   try {
     std::chrono::seconds time{argc > 1 ? std::max(2, std::atoi(argv[1])) : 60};
     std::vector<std::string> victims{argv + std::min(argc, 2), argv + argc};
+    auto is_gentle = std::erase(victims, "--gentle") > 0;
     if (victims.empty())
       victims = {"owner"};
     for (auto& x : victims)
       if (x != "owner" && x != "gateway" && x != "manager")
         throw std::invalid_argument{"what is " + x + "?"};
-    auto good = run(time, victims);
+    auto good = run(time, victims, is_gentle);
     std::printf("%s\n", good ? "each id was counted once" : "FAILED");
     return good ? 0 : 1;
   } catch (const std::exception& x) {
