@@ -47,15 +47,16 @@ def processor_seconds_of(pids: list[int]) -> float:
 @contextlib.contextmanager
 def node(binary: str, slots: int) -> Iterator[int]:
     """Runs a node, and yields the pid of its keeper."""
-    with socket.socket() as probe:
+    with socket.socket() as probe, tempfile.TemporaryDirectory(prefix="coppice-commands-") as folder:
+        # The bound socket keeps other programs from getting the port. The node can still listen on it.
+        probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         probe.bind(("127.0.0.1", 0))
         address = os.environ["COPPICE_ADDRESS"] = f"127.0.0.1:{probe.getsockname()[1]}"
-    with tempfile.TemporaryDirectory(prefix="coppice-commands-") as folder:
         keeper = subprocess.Popen(
             [binary, "node", "--node.id=bench", "--node.roles=manager,worker", f"--node.listen={address}",
              f"--data.dir={folder}", f"--worker.slots={slots}", "--storage.reserve=1MiB"], stderr=subprocess.DEVNULL)
         try:
-            seconds_of([binary, "run", "--quiet", "--wait", "--", "/bin/true"])
+            seconds_of([binary, "run", "--quiet", "--wait", "--patience=60s", "--", "/bin/true"])
             yield keeper.pid
         finally:
             keeper.terminate()

@@ -60,15 +60,13 @@ class Cluster:
         self.binary = binary
         self.port = next(ports)
         self.address = f"127.0.0.1:{self.port}"
-        # A third of the default timeouts, so that a transfer that delays a keep-alive is noticed.
-        settings = settings | {"keepalive.interval": "300ms", "keepalive.limit": "1s"}
         self.nodes = [nodes.Node(binary, folder, "m", self.port, settings | {"node.roles": "manager"}),
                       nodes.Node(binary, folder, "w", next(ports),
                                  settings | {"node.roles": "worker", "worker.managers": self.address})]
         for node in self.nodes:
             node.fakes_time = False
             node.start()
-        self.run_cli("run", "--wait", "--patience=30s", "--output=.", "--", "true")
+        self.run_cli("run", "--wait", "--patience=60s", "--output=.", "--", "true")
 
     def run_cli(self, *words: str, address: str = "") -> str:
         return subprocess.run([self.binary, *words], env={**os.environ, "COPPICE_ADDRESS": address or self.address},
@@ -137,19 +135,22 @@ def main() -> None:
     parser.add_argument("--files", type=int, default=10_000)
     parser.add_argument("--megabytes", type=int, default=2_000)
     parser.add_argument("--rounds", type=int, default=3)
+    # A third of the default timeouts, so that a transfer that delays a keep-alive is noticed.
+    parser.add_argument("--limit", default="1s", help="keepalive.limit; a busy machine needs more")
     given = parser.parse_args()
+    timeouts: dict[str, object] = {"keepalive.interval": "300ms", "keepalive.limit": given.limit}
     ports = nodes.free_ports()
     with tempfile.TemporaryDirectory(prefix="coppice-transfers-", dir=".") as name, contextlib.ExitStack() as stack:
         top = pathlib.Path(name).resolve()
         print(f"{given.files} files of 10 kB, kept on the manager")
-        cluster = Cluster(given.binary, top / "own", ports, {})
+        cluster = Cluster(given.binary, top / "own", ports, timeouts)
         send_twice(cluster, top / "files", next(ports), given.files)
         cluster.stop()
         if given.tools:
             print(f"a checkpoint of {given.megabytes} MB, kept in SeaweedFS")
             s3 = s3_servers.Seaweed(ports, top / "s3", given.tools)
             stack.callback(s3.stop)
-            cluster = Cluster(given.binary, top / "bucket", ports, s3_servers.settings_for(s3.url, top))
+            cluster = Cluster(given.binary, top / "bucket", ports, s3_servers.settings_for(s3.url, top) | timeouts)
             compare_checkpoint_with_rclone(cluster, s3, top / "state", given.megabytes, given.rounds)
             cluster.stop()
 

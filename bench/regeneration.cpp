@@ -183,6 +183,7 @@ public:
   explicit cluster(const turn& where) : file_(where.in("service.conf")) {
     manager_ = add(where, "m1", {{"node.roles", "manager,gateway"}});
     manager_->set("http.listen", "127.0.0.1:" + std::to_string(http_));
+    manager_->set("http.dashboard", "127.0.0.1:0");
     manager_->start();
     for (auto* name : {"w1", "w2", "w3"}) {
       workers_.push_back(add(
@@ -221,7 +222,7 @@ public:
       throw std::runtime_error{"the service is not taken: " + last.err};
   }
 
-  /// Waits until no regeneration is under way.
+  /// Waits until a regeneration has succeeded, and none is under way.
   /// @returns The number of regenerations.
   /// @throws std::runtime_error if one did not succeed.
   size_t regenerations() const {
@@ -233,7 +234,7 @@ public:
       counts.clear();
       for (auto& x : reply.regenerations().counts())
         counts[x.outcome()] = x.count();
-      return counts[proto::UNDER_WAY] == 0;
+      return counts[proto::REGENERATED] > 0 && counts[proto::UNDER_WAY] == 0;
     });
     auto good = counts[proto::REGENERATED];
     for (auto& [end, count] : counts)

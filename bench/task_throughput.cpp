@@ -120,9 +120,11 @@ int run(int tasks, int rounds, std::vector<figures> xs,
         const std::filesystem::path& where) {
   use_disk(where);
   std::vector<double> commits;
+  // A run with few tasks also probes the disk only briefly.
+  std::chrono::milliseconds probe{std::min(tasks, 2'000)};
   for (auto round = 0; round < rounds; ++round) {
     test::temp_folder folder;
-    commits.push_back(lmdb_commits(folder.path(), std::chrono::seconds{2}));
+    commits.push_back(lmdb_commits(folder.path(), probe));
     for (auto& x : xs)
       measure(x, tasks);
   }

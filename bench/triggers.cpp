@@ -121,7 +121,7 @@ void run(int n, std::chrono::seconds rest) {
               (static_cast<double>(full) - static_cast<double>(empty))
                 / (n - due));
   // Enough time to define them.
-  auto at = std::time(nullptr) + 5 + due / 1'000;
+  auto at = std::time(nullptr) + 15 + due / 1'000;
   proto::Schedule once;
   once.add_at(time_zone{}.format(at));
   define(c, 0, due, once);

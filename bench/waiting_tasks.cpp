@@ -172,8 +172,12 @@ void print_throughput(const subject& x, const subject& empty) {
 /// Checks that exactly these tasks still wait.
 void check_waiting(subject& x, int waiting) {
   std::this_thread::sleep_for(settle_pause);
-  auto rows = x.disk("tables").tables["queue"].rows;
-  if (rows != static_cast<uint64_t>(waiting))
+  uint64_t rows = 0;
+  auto is_flushed = test::eventually([&] {
+    rows = x.disk("tables").tables["queue"].rows;
+    return rows == static_cast<uint64_t>(waiting);
+  });
+  if (!is_flushed)
     throw std::runtime_error{std::to_string(rows) + " tasks wait"};
 }
 

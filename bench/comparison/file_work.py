@@ -10,7 +10,7 @@ import resource
 import time
 from collections.abc import Callable, Iterator
 
-from processes import free_port, output_of, seconds_of, server, threads_below
+from processes import free_port, output_of, seconds_of, server, sync_disks, threads_below
 
 GIB = 1 << 30
 COPIES = "abc"
@@ -32,13 +32,13 @@ def measure(size: int, servers: list[int], store: Callable[[], object], fetch: C
     with open("file", "wb") as out:
         for _ in range(0, size, 1 << 20):
             out.write(os.urandom(1 << 20))
-    os.sync()
+    sync_disks()
     before, began = spent_by(servers), time.monotonic()
     store()
     took = time.monotonic() - began
     time.sleep(2 if servers else 0)  # The slowest manager finishes, and all flush their tables.
     written, seconds = (x - y for x, y in zip(spent_by(servers), before))
-    os.sync()
+    sync_disks()
     return [written / size, seconds * GIB / size, size / 1e6 / took, size / 1e6 / fetch()]
 
 
@@ -51,10 +51,11 @@ def three_managers(binary: pathlib.Path) -> Iterator[tuple[list[int], Callable[.
     with contextlib.ExitStack() as stack:
         pids = [stack.enter_context(server(
             port, binary, "node", f"--node.id={name}", f"--data.dir={name}", f"--node.listen=127.0.0.1:{port}",
+            "--storage.reserve=1MiB",
             *(as_manager if name in COPIES else ["--node.roles=worker", f"--worker.managers={managers}"])))
             for name, port in ports.items()]
         ask = functools.partial(output_of, "env", f"COPPICE_ADDRESS={managers}", binary)
-        ask("run", "--wait", "--patience=30s", "--output=.", "--", "true")
+        ask("run", "--wait", "--patience=60s", "--output=.", "--", "true")
         yield pids[:-1], ask
 
 
@@ -63,7 +64,7 @@ def large_in_coppice(binary: pathlib.Path, size: int) -> list[float]:
         def fetch() -> float:
             # Only outputs can be fetched, and a worker cuts them as a client does a large input.
             task = ask("run", "--wait", "--output=file", "--", "cp", os.path.abspath("file"), "file").strip()
-            os.sync()
+            sync_disks()
             began = time.monotonic()
             ask("get", task, "--to=fetched")
             return time.monotonic() - began

@@ -6,18 +6,17 @@
 import argparse
 import contextlib
 import itertools
-import os
 import pathlib
 import subprocess
 import sys
 import tempfile
 import textwrap
 
-from processes import Failure
+import processes
 from report import MEASURES, OURS, Results, plot, rows_of, table
 from systems import Setup, System, coppice, peers
 
-FAULTS = Failure, OSError, ValueError, subprocess.TimeoutExpired
+FAULTS = processes.Failure, OSError, ValueError, subprocess.TimeoutExpired
 
 
 def read_options() -> argparse.Namespace:
@@ -31,6 +30,7 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--beside", nargs=2, action="append", default=[], metavar=("NAME", "PROGRAM"),
                         help="another build of Coppice")
     parser.add_argument("--plot", type=pathlib.Path, metavar="FILE.png")
+    parser.add_argument("--no-sync", action="store_true", help="do not flush the machine's disks before measuring")
     return parser.parse_args()
 
 
@@ -50,7 +50,7 @@ def measure(systems: list[System], works: list[str], rounds: int, disk: pathlib.
         for x in [x for x in systems if x.name in results[work]][::-1 if turn % 2 else 1]:
             if sys.stderr.isatty():
                 print(f"round {turn + 1} of {rounds}: {work}, {x.name}\033[K", end="\r", file=sys.stderr)
-            os.sync()
+            processes.sync_disks()
             try:
                 with tempfile.TemporaryDirectory(dir=disk) as folder, contextlib.chdir(folder):
                     results[work][x.name].append(x.works[work]())
@@ -62,6 +62,7 @@ def measure(systems: list[System], works: list[str], rounds: int, disk: pathlib.
 
 def main() -> int:
     given = read_options()
+    processes.may_sync = not given.no_sync
     setup = Setup(given.build.resolve(), given.scale)
     systems = [coppice(setup, OURS, setup.build / "coppice", "Every answer is durable, and every row is kept."),
                *(coppice(setup, name, pathlib.Path(x).resolve(), "Another build.") for name, x in given.beside),

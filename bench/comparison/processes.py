@@ -2,12 +2,20 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Starts the programs of a comparison, and reads what they use."""
 
+import collections
 import contextlib
+import os
 import pathlib
 import socket
 import subprocess
 import time
 from collections.abc import Iterator
+
+#: Bound sockets that keep other programs from getting the latest ports of `free_port`.
+reservations: collections.deque[socket.socket] = collections.deque()
+
+#: Whether `sync_disks` does anything.
+may_sync = True
 
 
 class Failure(Exception):
@@ -36,9 +44,19 @@ def seconds_of(*command: object, lines: int = 0) -> float:
     return time.monotonic() - begin
 
 
+def sync_disks() -> None:
+    if may_sync:
+        os.sync()
+
+
 def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as probe:
-        return int(probe.getsockname()[1])
+    """Reserves a port for a server that sets SO_REUSEADDR."""
+    if len(reservations) == 32:
+        reservations.popleft().close()
+    reservations.append(probe := socket.socket())
+    probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+    probe.bind(("127.0.0.1", 0))
+    return int(probe.getsockname()[1])
 
 
 def is_open(port: int) -> bool:
@@ -64,7 +82,7 @@ def server(port: int, *command: object) -> Iterator[int]:
 def threads_below(pid: int) -> Iterator[pathlib.Path]:
     for thread in pathlib.Path(f"/proc/{pid}/task").iterdir():
         yield thread
-        with contextlib.suppress(FileNotFoundError):
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             for child in (thread / "children").read_text().split():
                 yield from threads_below(int(child))
 

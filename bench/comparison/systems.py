@@ -69,7 +69,7 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         with server(port, binary, "node", "--node.id=bench", "--node.roles=manager,worker,gateway", "--data.dir=data",
                     f"--node.listen=127.0.0.1:{port}", f"--http.listen=127.0.0.1:{http}",
                     "--http.dashboard=127.0.0.1:0", f"--worker.slots={SLOTS}", "--storage.reserve=1MiB") as pid:
-            run("--", "/bin/true")
+            run("--patience=60s", "--", "/bin/true")
             yield pid, run
 
     def commands(*words: str, files: int = 0, size: int = 0) -> Callable[[], list[float]]:

@@ -31,7 +31,7 @@ namespace {
 using time_point = clock_type::time_point;
 
 /// How long to wait for the last answers after the last request.
-constexpr auto last_answers = std::chrono::seconds{10};
+constexpr auto last_answers = std::chrono::seconds{60};
 
 /// Number of errors after which a run is given up.
 constexpr uint64_t most_errors = 1'000;

@@ -157,15 +157,19 @@ void await_success(client& c, const std::vector<std::string>& ids) {
   proto::Request request;
   for (auto& id : ids)
     request.mutable_get()->add_ids(id);
-  auto done = eventually([&] {
+  auto is_done = [&] {
     auto reply = ask(c, request);
     for (auto& item : reply.get().items())
       if (item.task().state() != proto::SUCCEEDED)
         return false;
     return true;
-  });
-  if (!done)
-    throw std::runtime_error{"the tasks do not end"};
+  };
+  // Callers time this wait, so the delay must not grow as in `eventually`.
+  for (auto deadline = clock_type::now() + patience; !is_done();) {
+    if (clock_type::now() > deadline)
+      throw std::runtime_error{"the tasks do not end"};
+    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+  }
 }
 
 throughput submit_all(client& c, const load& x) {
