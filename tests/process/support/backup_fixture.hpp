@@ -19,7 +19,7 @@ struct backup_fixture {
   command_result back_up(const std::string& address,
                          std::vector<std::string> more = {}) {
     std::vector<std::string> args{"backup", "--connect", address,
-                                  file.string()};
+                                  patience_option, file.string()};
     args.insert(args.end(), more.begin(), more.end());
     return run_coppice(args);
   }

@@ -23,7 +23,8 @@ struct one_node {
   }
 
   command_result run(std::vector<std::string> words) {
-    words.insert(words.begin() + 1, {"--connect", node.address()});
+    words.insert(words.begin() + 1,
+                 {"--connect", node.address(), patience_option});
     auto said = run_coppice(words);
     CAF_MESSAGE(said.out << said.err);
     return said;

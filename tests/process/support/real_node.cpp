@@ -3,12 +3,14 @@
 
 #include "tests/process/support/real_node.hpp"
 
+#include "runtime/os/process_info.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "tests/process/support/faketime_shared.hpp"
 #include "tests/support/process_dump.hpp"
 
 #include <arpa/inet.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <sched.h>
 #include <signal.h>
 #include <sys/file.h>
@@ -16,9 +18,11 @@
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdlib>
 #include <cstring>
 #include <fstream>
@@ -142,37 +146,40 @@ private:
   int fd_;
 };
 
-/// Returns the command name and parent of a process.
-std::optional<std::pair<std::string, pid_t>> look_at(const fs::path& proc) {
-  auto text = read_file(proc / "stat");
-  auto open = text.find('(');
-  auto close = text.rfind(')');
-  if (close == std::string::npos || text.size() < close + 5)
-    return std::nullopt;
-  auto state = text[close + 2];
-  if (state == 'Z' || state == 'X')
-    return std::nullopt;
-  return std::pair{text.substr(open + 1, close - open - 1),
-                   std::atoi(text.c_str() + close + 4)};
+/// Returns whether *pid* is a node process that has not ended.
+bool is_live_node(pid_t pid) {
+  const std::string name = "(coppice-node) ";
+  auto text = read_file("/proc/" + std::to_string(pid) + "/stat");
+  auto at = text.find(name);
+  if (at == std::string::npos)
+    return false;
+  auto state = text[at + name.size()];
+  return state != 'Z' && state != 'X';
 }
 
-bool is_number(const std::string& x) {
-  return !x.empty() && x.find_first_not_of("0123456789") == std::string::npos;
+/// Sleeps until all threads of *pid* have ended, for at most *limit*. Returns
+/// at once if the kernel has no process descriptors.
+void sleep_while_alive(pid_t pid, std::chrono::milliseconds limit) {
+  const unique_fd fd{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
+  pollfd x{fd.get(), POLLIN, 0};
+  if (fd)
+    ::poll(&x, 1, static_cast<int>(limit.count()));
 }
 
-/// Returns the children of *parent* that are called *name*, or all.
-std::vector<pid_t> children(pid_t parent, const std::string& name = {}) {
-  std::vector<pid_t> result;
-  std::error_code err;
-  for (auto& entry : fs::directory_iterator{"/proc", err}) {
-    auto number = entry.path().filename().string();
-    if (!is_number(number))
-      continue;
-    auto seen = look_at(entry.path());
-    if (seen && seen->second == parent && (name.empty() || seen->first == name))
-      result.push_back(std::atoi(number.c_str()));
-  }
-  return result;
+/// Waits for the child *pid* and sets *status*. Returns false after *limit*.
+bool reap_child(pid_t pid, int& status, std::chrono::milliseconds limit) {
+  return eventually(
+    [&] {
+      sleep_while_alive(pid, std::chrono::seconds{5});
+      return ::waitpid(pid, &status, WNOHANG) == pid;
+    },
+    limit);
+}
+
+/// Returns the counter of this thread's calls of `run_program`.
+size_t& programs_run() {
+  thread_local size_t count = 0;
+  return count;
 }
 
 } // namespace
@@ -181,11 +188,17 @@ std::vector<pid_t> children(pid_t parent, const std::string& name = {}) {
 
 bool holds_within(const std::function<bool()>& condition,
                   std::chrono::milliseconds limit) {
-  auto deadline = std::chrono::steady_clock::now() + limit;
+  using namespace std::chrono;
+  auto begin = steady_clock::now();
+  auto programs_before = programs_run();
   while (!condition()) {
-    if (std::chrono::steady_clock::now() > deadline)
+    auto waited = duration_cast<milliseconds>(steady_clock::now() - begin);
+    if (waited > limit)
       return condition();
-    std::this_thread::sleep_for(std::chrono::milliseconds{5});
+    auto is_costly = programs_run() != programs_before;
+    std::this_thread::sleep_for(is_costly
+                                  ? std::clamp(waited / 2, 50ms, 500ms)
+                                  : std::clamp(waited / 50, 5ms, 200ms));
   }
   return true;
 }
@@ -223,10 +236,8 @@ command_result run_program(const std::vector<std::string>& argv,
   scratch_file err;
   auto pid = start_program(argv, in.fd(), out.fd(), err.fd());
   auto status = 0;
-  auto ended
-    = eventually([&] { return ::waitpid(pid, &status, WNOHANG) == pid; },
-                 std::chrono::minutes{3});
-  if (!ended) {
+  ++programs_run();
+  if (!reap_child(pid, status, std::chrono::minutes{3})) {
     ::kill(pid, SIGKILL);
     ::waitpid(pid, &status, 0);
     return {-1, out.text(), err.text() + "\n(did not end in time)"};
@@ -264,6 +275,8 @@ real_node::real_node(const fs::path& folder, std::string name,
   settings.try_emplace("node.listen", address());
   if (!is_loopback(listens_at()))
     settings.try_emplace("node.insecure", "yes");
+  if (settings.contains("http.listen"))
+    settings.try_emplace("http.dashboard", "127.0.0.1:0");
   settings.try_emplace("data.dir", data_.string());
   settings.try_emplace("storage.reserve", "1MiB");
   settings.try_emplace("keeper.max_restarts", "10000");
@@ -335,7 +348,7 @@ int real_node::stop() {
 int real_node::wait() {
   auto status = 0;
   auto pid = std::exchange(keeper_, -1);
-  if (!eventually([&] { return ::waitpid(pid, &status, WNOHANG) == pid; })) {
+  if (!reap_child(pid, status, patience)) {
     keeper_ = pid;
     kill_both();
     return -1;
@@ -344,8 +357,10 @@ int real_node::wait() {
 }
 
 std::optional<pid_t> real_node::node_pid() const {
-  auto found = children(keeper_, "coppice-node");
-  return found.empty() ? std::nullopt : std::optional{found.front()};
+  for (auto pid : children_of(keeper_))
+    if (is_live_node(pid))
+      return pid;
+  return std::nullopt;
 }
 
 std::optional<pid_t> real_node::signal_node(int signal) {
@@ -360,8 +375,11 @@ void real_node::kill_both() {
     return; // It is not running, and -1 would mean every process.
   auto node = node_pid();
   ::kill(keeper_, SIGKILL);
-  if (node)
+  if (node) {
     ::kill(*node, SIGKILL);
+    // A dying node still holds its ports and files.
+    sleep_while_alive(*node, patience);
+  }
   ::waitpid(keeper_, nullptr, 0);
   keeper_ = -1;
 }

@@ -23,7 +23,13 @@ namespace coppice::test {
 /// Longer than any successful operation takes, even on a slow machine.
 inline constexpr auto patience = std::chrono::seconds{60};
 
-/// Waits until *condition* holds. Returns false after *limit*.
+/// An option for commands that may have to wait for a start or an election.
+inline constexpr auto patience_option = "--patience=30s";
+
+/// Waits until *condition* holds. Returns false after *limit*. The delay
+/// between checks is 5 ms or 2 % of the wait so far, so benchmarks can time the
+/// wait. If *condition* calls `run_program`, the delay soon grows to half a
+/// second.
 bool holds_within(const std::function<bool()>& condition,
                   std::chrono::milliseconds limit);
 

@@ -64,7 +64,8 @@ struct stored_data {
   }
 
   command_result coppice(std::vector<std::string> words) {
-    words.insert(std::ranges::find(words, "--"), {"--connect", node.address()});
+    words.insert(std::ranges::find(words, "--"),
+                 {"--connect", node.address(), patience_option});
     return run_coppice(words);
   }
 
