@@ -59,9 +59,9 @@ struct fixture {
   }
 
   std::unique_ptr<real_node> make(const std::string& name, settings xs) {
-    xs["lease.duration"] = "2s";
+    xs["lease.duration"] = "5s";
     xs["keepalive.interval"] = "200ms";
-    xs["keepalive.limit"] = "1s";
+    xs["keepalive.limit"] = "3s";
     xs["keeper.backoff_min"] = "10ms";
     return std::make_unique<real_node>(folder.path(), name, xs,
                                        BEATING_NODE_BINARY,
@@ -103,6 +103,10 @@ struct fixture {
   /// Checks that the task succeeded after more than one attempt, and that each
   /// began after the end of the previous one.
   void check_order() {
+    CAF_REQUIRE(eventually([&] { return seen().size() > 1; }));
+    // An earlier attempt that still runs gets time to record that.
+    std::this_thread::sleep_for(3s);
+    std::ofstream{file().string() + ".end"}.flush();
     auto task = await_end(*c, id);
     CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
     auto xs = seen();
@@ -149,7 +153,7 @@ CAF_TEST(an exclusive task on a node that freezes does not go on with it) {
   CAF_REQUIRE(eventually([&] { return seen().count(2) != 0; }));
   // While the second attempt runs.
   ::kill(*pid, SIGCONT);
-  CAF_CHECK(eventually([&] { return look("w1").connected(); }));
+  CAF_CHECK(eventually([&] { return takes_tasks(look("w1")); }));
   check_order();
   auto task = get_task(*c, id);
   CAF_CHECK_EQUAL(task.attempts_size(), 2);

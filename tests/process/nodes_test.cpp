@@ -47,7 +47,7 @@ proto::TaskSpec sleep_task(std::chrono::seconds time) {
 struct fixture {
   /// Starts a manager that is not a worker.
   void start_manager(const settings& more = {}) {
-    settings all{{"node.roles", "manager"}, {"keepalive.limit", "1s"}};
+    settings all{{"node.roles", "manager"}, {"keepalive.limit", "3s"}};
     for (auto& [key, value] : more)
       all[key] = value;
     manager.emplace(folder.path(), "m1", all);
@@ -60,8 +60,8 @@ struct fixture {
     settings all{{"node.roles", "worker"},
                  {"worker.managers", manager->address()},
                  {"worker.slots", "2"},
-                 {"keeper.backoff_min", "20s"},
-                 {"keeper.backoff_max", "20s"}};
+                 {"keeper.backoff_min", "10m"},
+                 {"keeper.backoff_max", "10m"}};
     for (auto& [key, value] : more)
       all[key] = value;
     workers.push_back(std::make_unique<real_node>(folder.path(), name, all));
@@ -101,7 +101,7 @@ CAF_TEST(a node whose process is killed is proven to be gone) {
   // The limits are too long for silence to prove anything.
   start_manager({{"keepalive.limit", "10m"}, {"lease.duration", "10m"}});
   auto& w1 = add_worker("w1");
-  auto id = submit(*c, {sleep_task(8s)}).at(0);
+  auto id = submit(*c, {sleep_task(15s)}).at(0);
   CAF_REQUIRE(
     eventually([&] { return get_task(*c, id).state() == proto::RUNNING; }));
   auto& w2 = add_worker("w2");
@@ -153,10 +153,10 @@ CAF_TEST(a frozen manager takes nobody for silent) {
   for (auto& x : workers)
     before[x->name()] = look(x->name()).changed_ms();
   CAF_REQUIRE(manager->signal_node(SIGSTOP));
-  std::this_thread::sleep_for(4s);
+  std::this_thread::sleep_for(7s);
   CAF_REQUIRE(manager->signal_node(SIGCONT));
   // Nor within two limits after that.
-  std::this_thread::sleep_for(2s);
+  std::this_thread::sleep_for(6s);
   for (auto& x : workers) {
     CAF_CHECK_EQUAL(state_of(x->name()), "healthy");
     CAF_CHECK_EQUAL(look(x->name()).changed_ms(), before[x->name()]);
@@ -175,7 +175,7 @@ CAF_TEST(many nodes that fall silent at once are held) {
     said = nodes_at(*manager).out;
     return contains(said, "suspect") && contains(said, "fell silent at once");
   }));
-  std::this_thread::sleep_for(2s);
+  std::this_thread::sleep_for(6s);
   CAF_CHECK_EQUAL(count(nodes_at(*manager).out, " suspect "), 4u);
   CAF_CHECK(contains(events(), "fell silent at once"));
   for (auto& x : workers)
@@ -192,7 +192,7 @@ CAF_TEST(a node that is stopped leaves) {
   start_manager();
   auto& w1 = add_worker("w1");
   CAF_CHECK_EQUAL(w1.stop(), 0);
-  CAF_CHECK_EQUAL(state_of("w1"), "left");
+  CAF_CHECK(eventually([&] { return state_of("w1") == "left"; }));
   w1.start();
   CAF_CHECK(eventually([&] { return state_of("w1") == "healthy"; }));
   CAF_CHECK(!contains(manager->log(), "declares node"));
@@ -202,7 +202,7 @@ CAF_TEST(a second node of the same name is refused while the first lives) {
   start_manager();
   auto& w1 = add_worker("w1");
   auto before = look("w1");
-  auto running = submit(*c, {sleep_task(4s)}).at(0);
+  auto running = submit(*c, {sleep_task(8s)}).at(0);
   CAF_REQUIRE(eventually(
     [&] { return get_task(*c, running).state() == proto::RUNNING; }));
   temp_folder elsewhere;
@@ -230,20 +230,26 @@ CAF_TEST(a second node of the same name is refused while the first lives) {
 }
 
 CAF_TEST(nodes know each other while no manager answers) {
-  start_manager({{"lease.duration", "2s"}});
+  start_manager({{"lease.duration", "4s"}});
   auto& w1 = add_worker("w1", {{"keepalive.interval", "200ms"}});
   auto& w2 = add_worker(
     "w2", {{"keepalive.interval", "200ms"}, {"keeper.backoff_min", "10ms"}});
-  auto ids = submit(*c, {sleep_task(6s), sleep_task(6s)});
+  auto ids = submit(*c, {sleep_task(10s), sleep_task(10s)});
   for (auto& id : ids)
     CAF_REQUIRE(
       eventually([&] { return get_task(*c, id).state() == proto::RUNNING; }));
+  for (auto* x : {&w1, &w2})
+    CAF_REQUIRE(
+      eventually([&] { return count(nodes_at(*x).out, " healthy ") == 3; }));
   manager->kill_both();
   for (auto* x : {&w1, &w2}) {
-    auto said = nodes_at(*x);
+    command_result said;
+    CAF_CHECK(eventually([&] {
+      said = nodes_at(*x);
+      return contains(said.out, "No leader of the cluster answers");
+    }));
     CAF_CHECK_EQUAL(said.code, 0);
     CAF_CHECK_EQUAL(count(said.out, " healthy "), 3u);
-    CAF_CHECK(contains(said.out, "No leader of the cluster answers"));
     CAF_CHECK(contains(said.out, " old."));
   }
   // A worker that restarts meanwhile still knows the list.

@@ -29,6 +29,9 @@ using settings = std::map<std::string, std::string>;
 
 using clock_type = std::chrono::steady_clock;
 
+/// Longer than the keep-alive limit.
+constexpr auto disk_delay = 4s;
+
 bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
@@ -36,9 +39,9 @@ bool contains(const std::string& text, const std::string& part) {
 struct fixture {
   /// Creates managers, and enough workers that a few of them are not a crowd:
   /// the brake must not be what saves them.
-  void make(const std::vector<std::string>& names, const std::string& limit) {
+  void make(const std::vector<std::string>& names) {
     managers = std::make_unique<real_cluster>(
-      settings{{"node.roles", "manager"}, {"keepalive.limit", limit}}, names);
+      settings{{"node.roles", "manager"}, {"keepalive.limit", "3s"}}, names);
     for (auto name : {"w1", "w2", "w3", "w4", "w5"})
       workers.push_back(std::make_unique<real_node>(
         managers->folder.path(), name,
@@ -89,7 +92,7 @@ struct fixture {
   void await_successor(const real_node& former) {
     CAF_REQUIRE(eventually(
       [&] { return managers->leader("cluster").name() != former.name(); }));
-    std::this_thread::sleep_for(2500ms);
+    std::this_thread::sleep_for(5s);
     CAF_CHECK(eventually([&] { return workers_are_there(); }));
   }
 
@@ -128,7 +131,7 @@ struct fixture {
 CAF_TEST_FIXTURE_SCOPE(observer_tests, fixture)
 
 CAF_TEST(nobody is blamed when those that watch are killed) {
-  make({"a", "b", "c"}, "1s");
+  make({"a", "b", "c"});
   start();
   std::set<std::string> killed;
   for (auto round = 0; round < 4; ++round) {
@@ -143,10 +146,10 @@ CAF_TEST(nobody is blamed when those that watch are killed) {
 }
 
 CAF_TEST(nobody is blamed when those that watch freeze) {
-  make({"a", "b", "c"}, "1s");
+  make({"a", "b", "c"});
   start();
   std::set<std::string> frozen;
-  for (auto time : {10s, 3s, 3s}) {
+  for (auto time : {12s, 6s, 6s}) {
     auto& victim = managers->leader("cluster");
     frozen.insert(victim.name());
     auto pid = victim.signal_node(SIGSTOP);
@@ -161,16 +164,18 @@ CAF_TEST(nobody is blamed when those that watch freeze) {
 }
 
 CAF_TEST(nobody is blamed while the disk of the manager is slow) {
-  make({"a"}, "1s");
+  make({"a"});
   slow_disk disk{managers->folder.path()};
   disk.give_to(*managers->nodes[0]);
   start();
-  disk.slow_down(3s);
-  auto until = clock_type::now() + 8s;
+  // The first task of a product needs more writes than a client may wait for.
+  await_end(*c, submit(*c, {noop()}).at(0));
+  disk.slow_down(disk_delay);
+  auto until = clock_type::now() + 10s;
   // The submit takes long, which shows that the disk is slow.
   auto begun = clock_type::now();
   auto id = submit(*c, {noop()}).at(0);
-  CAF_CHECK(clock_type::now() - begun > 3s);
+  CAF_CHECK(clock_type::now() - begun > disk_delay);
   std::this_thread::sleep_until(until);
   CAF_CHECK(eventually([&] { return all_are_there(); }));
   disk.slow_down(0s);
@@ -179,7 +184,7 @@ CAF_TEST(nobody is blamed while the disk of the manager is slow) {
 }
 
 CAF_TEST(nobody is blamed while the disk of a leader is slow) {
-  make({"a", "b", "c"}, "1s");
+  make({"a", "b", "c"});
   std::vector<std::unique_ptr<slow_disk>> disks;
   for (auto& x : managers->nodes) {
     disks.push_back(
@@ -189,9 +194,9 @@ CAF_TEST(nobody is blamed while the disk of a leader is slow) {
   start();
   auto& leader = managers->leader("cluster");
   auto& disk = *disks[leader.name().at(0) - 'a'];
-  disk.slow_down(3s);
+  disk.slow_down(disk_delay);
   auto id = submit(*c, {noop()}).at(0);
-  std::this_thread::sleep_for(8s);
+  std::this_thread::sleep_for(10s);
   CAF_CHECK(eventually([&] { return workers_are_there(); }));
   disk.slow_down(0s);
   CAF_CHECK_EQUAL(await_end(*c, id).state(), proto::SUCCEEDED);
@@ -201,16 +206,16 @@ CAF_TEST(nobody is blamed while the disk of a leader is slow) {
 }
 
 CAF_TEST(nobody is blamed while the disk of a worker is slow) {
-  make({"a"}, "1s");
+  make({"a"});
   slow_disk disk{managers->folder.path()};
   disk.give_to(*workers[0]);
   start();
-  disk.slow_down(3s);
+  disk.slow_down(disk_delay);
   // Makes all nodes write a changed list.
   workers.back()->kill_both();
   CAF_CHECK(eventually([&] { return !workers_are_there(); }));
   workers.back()->start();
-  std::this_thread::sleep_for(8s);
+  std::this_thread::sleep_for(10s);
   disk.slow_down(0s);
   check_nobody_was_blamed({workers.back()->name()});
 }

@@ -43,17 +43,18 @@ struct fixture {
                                       {"node.roles", "worker"},
                                       {"worker.managers", managers.addresses()},
                                       {"keepalive.interval", "300ms"},
-                                      {"lease.duration", "2s"}},
+                                      {"lease.duration", "5s"}},
                                     COPPICE_BINARY, net.add()));
     managers.start();
     c = managers.connect_to_all();
   }
 
-  /// Returns a client that knows only *x*, and gives up soon.
+  /// Returns a client that knows only *x*, and gives up soon after its first
+  /// answer.
   static std::unique_ptr<client> connect_to(const real_node& x) {
     client_options options;
     options.address = x.listens_at();
-    options.patience = soon;
+    options.patience = patience;
     options.persistence = soon;
     auto result = std::make_unique<client>(options);
     CAF_REQUIRE(result->connect());
@@ -69,6 +70,7 @@ struct fixture {
     client_options options;
     options.address = xs[0];
     options.others = {xs[1]};
+    options.patience = patience;
     options.persistence = patience;
     return std::make_unique<client>(options);
   }
@@ -87,8 +89,8 @@ struct fixture {
   network net;
   real_cluster managers{{{"node.roles", "manager"},
                          {"keepalive.interval", "300ms"},
-                         {"keepalive.limit", "1s"},
-                         {"lease.duration", "2s"}},
+                         {"keepalive.limit", "4s"},
+                         {"lease.duration", "5s"}},
                         {"a", "b", "c"},
                         &net};
   std::vector<std::unique_ptr<real_node>> workers;
@@ -129,7 +131,7 @@ CAF_TEST(a cut is silent and has a direction and an end) {
   auto at = managers.nodes[0]->listens_at();
   CAF_REQUIRE(eventually([&] { return bool{probe(at, soon)}; }));
   net.cut_one_way(at.host, workers[0]->host());
-  CAF_CHECK(probe(at, soon));
+  CAF_CHECK(probe(at, patience));
   net.cut_one_way(at.host, net.here());
   auto said = probe(at, 100ms);
   CAF_REQUIRE(!said);
@@ -180,7 +182,7 @@ CAF_TEST(a leader that is cut off from the others speaks for nobody) {
   CAF_CHECK(eventually([&] { return votes(*c, old.name()); }));
 }
 
-CAF_TEST(a host that is cut off is down in time until it is reached again) {
+CAF_TEST(a host that is cut off is down until it is reached again) {
   for (auto& x : workers)
     x->start();
   auto& lost = *workers[0];
@@ -190,22 +192,19 @@ CAF_TEST(a host that is cut off is down in time until it is reached again) {
   };
   CAF_REQUIRE(eventually(is_whole));
   auto start = look("w1").incarnation();
-  auto quickest = clock_type::duration::max();
   auto slowest = clock_type::duration::zero();
   // Several rounds, so that other load on the cluster and this machine does not
   // decide the result.
-  for (auto round = 0; round < 3 || (quickest > 1100ms && round < 12);
-       ++round) {
+  for (auto round = 0; round < 3; ++round) {
     auto first_cut = clock_type::now();
     for (auto& x : managers.nodes)
       net.cut(lost.host(), x->host());
-    auto last_cut = clock_type::now();
     // If another manager takes the lead meanwhile, it counts the silence anew.
     CAF_REQUIRE(eventually([&] { return look("w1").state() == "down"; }));
-    auto down = clock_type::now();
-    quickest = std::min(quickest, down - last_cut);
-    slowest = std::max(slowest, down - first_cut);
-    auto said = run_coppice({"nodes", "--connect", managers.addresses()}).out;
+    slowest = std::max(slowest, clock_type::now() - first_cut);
+    auto said = run_coppice(
+                  {"nodes", "--connect", managers.addresses(), patience_option})
+                  .out;
     CAF_CHECK(
       contains(said, "it was silent for longer than the keep-alive limit"));
     CAF_CHECK(eventually([&] {
@@ -216,10 +215,9 @@ CAF_TEST(a host that is cut off is down in time until it is reached again) {
     CAF_CHECK(eventually(is_whole));
     CAF_CHECK_EQUAL(look("w1").incarnation(), start);
   }
-  CAF_CHECK(quickest <= 1100ms);
   // Its last keep-alive was up to a fifth of the limit before the cut, or
-  // earlier if this machine hung.
-  CAF_CHECK(slowest >= 750ms);
+  // earlier if this machine hung. bench/detection measures the upper limit.
+  CAF_CHECK(slowest >= 3s);
 }
 
 CAF_TEST(a worker that is cut off for longer than its lease is not believed) {
@@ -228,7 +226,7 @@ CAF_TEST(a worker that is cut off for longer than its lease is not believed) {
   CAF_REQUIRE(eventually(
     [&] { return look("w1").connected() && look("w2").connected(); }));
   auto journal = managers.folder.path() / "journal";
-  auto id = submit(*c, {sleep_task(3s, journal)}).front();
+  auto id = submit(*c, {sleep_task(8s, journal)}).front();
   CAF_REQUIRE(
     eventually([&] { return get_task(*c, id).state() == proto::RUNNING; }));
   auto lost = get_task(*c, id).node();

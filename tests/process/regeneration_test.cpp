@@ -31,12 +31,13 @@ bool contains(const std::string& text, const std::string& part) {
   return text.find(part) != std::string::npos;
 }
 
-/// Counts for some seconds, and saves its state when it is asked to.
+/// Counts to 30 and waits for the file `$gate`. Saves its state when it is
+/// asked to.
 constexpr auto counting
   = "n=0\n"
     "[ -n \"$COPPICE_CHECKPOINT\" ] && n=$(cat \"$COPPICE_CHECKPOINT\")\n"
-    "while [ $n -lt 100 ]; do\n"
-    "  n=$((n + 1)); sleep 0.1\n"
+    "while [ $n -lt 30 ] || [ ! -e \"$gate\" ]; do\n"
+    "  n=$((n + (n < 30))); sleep 0.2\n"
     "  if [ -e \"$COPPICE_ATTEMPT_FOLDER/checkpoint-wanted\" ]; then\n"
     "    echo $n > \"$COPPICE_ATTEMPT_FOLDER/new\"\n"
     "    mv \"$COPPICE_ATTEMPT_FOLDER/new\" \"$COPPICE_ATTEMPT_FOLDER/state\"\n"
@@ -83,6 +84,7 @@ private:
       while (!add(port, id))
         std::this_thread::sleep_for(10ms);
       ++done_;
+      std::this_thread::sleep_for(10ms);
     }
   }
 
@@ -122,12 +124,13 @@ struct fixture {
   }
 
   command_result coppice(std::vector<std::string> args) const {
-    args.insert(args.end(), {"--connect", nodes[0]->address()});
+    args.insert(args.end(),
+                {"--connect", nodes[0]->address(), patience_option});
     return run_coppice(args);
   }
 
   std::string begin(const std::string& script, bool ends_with_node = false) {
-    auto spec = command(script);
+    auto spec = command("gate=" + gate.string() + "\n" + script);
     spec.mutable_exec()->set_ends_with_node(ends_with_node);
     auto id = submit(*c, {spec}).at(0);
     CAF_REQUIRE(
@@ -204,6 +207,7 @@ struct fixture {
   }
 
   temp_folder folder;
+  std::filesystem::path gate = folder.path() / "gate";
   uint16_t port = free_port();
   std::string http = "127.0.0.1:" + std::to_string(port);
   std::vector<std::unique_ptr<real_node>> nodes;
@@ -238,12 +242,13 @@ CAF_TEST(a node alone grows again in its place with its task and service) {
   CAF_REQUIRE_EQUAL(rows.size(), 1u);
   CAF_CHECK_EQUAL(phases_of(rows[0]).size(), 7u);
   CAF_CHECK(rows[0].successor() > rows[0].incarnation());
+  std::ofstream{gate}.flush();
   auto task = await_end(*c, id);
   CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
   for (auto& attempt : task.attempts())
     CAF_MESSAGE(attempt.ShortDebugString());
   CAF_CHECK_EQUAL(task.attempts_size(), 1);
-  CAF_CHECK_EQUAL(task.result(), "100");
+  CAF_CHECK_EQUAL(task.result(), "30");
   auto now = client.done();
   CAF_CHECK(eventually([&] { return client.done() > now; }));
   auto done = client.stop();
@@ -278,6 +283,7 @@ CAF_TEST(
   // Without another worker, the task would continue on w1.
   CAF_REQUIRE(eventually([&] { return takes_tasks(look("w2")); }));
   CAF_CHECK_EQUAL(coppice({"regenerate", "w1", "--wait"}).code, 0);
+  std::ofstream{gate}.flush();
   auto task = await_end(*c, id);
   CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
   CAF_REQUIRE_EQUAL(task.attempts_size(), 2);
@@ -365,7 +371,9 @@ CAF_TEST(nonsense is refused with a sentence) {
 }
 
 CAF_TEST(managers hand over and never fall below a quorum) {
-  real_cluster cluster{{{"keeper.backoff_min", "10ms"}}};
+  // A short stall must not start an election that undoes the handover.
+  real_cluster cluster{std::map<std::string, std::string>{
+    {"keeper.backoff_min", "10ms"}, {"raft.election_timeout", "2s"}}};
   cluster.start();
   c = cluster.connect_to_all();
   for (auto* name : {"a", "b", "c"})

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A node with an exclusive kind of tasks, "beat". For eight seconds, it appends
-// a line "ID ATTEMPT TIME" every 10 ms to the file that the task's text names.
+// A node with an exclusive kind of tasks, "beat". It appends a line
+// "ID ATTEMPT TIME" every 10 ms to the file that the task's text names, until a
+// file with that name and the suffix ".end" exists.
 // TIME is the machine's monotonic clock in nanoseconds, read just before the
 // attempt checks whether it must stop.
 
@@ -24,12 +25,14 @@ coppice::task_result beat(coppice::task_context& context) {
   auto fd = ::open(context.spec().text().c_str(),
                    O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0644);
   auto who = to_string(context.id()) + " " + std::to_string(context.attempt());
-  for (auto left = 800; left > 0; --left) {
+  auto end = context.spec().text() + ".end";
+  for (;;) {
     auto now = clock_type::now().time_since_epoch().count();
     if (context.cancelled())
       break;
     auto line = who + " " + std::to_string(now) + "\n";
-    if (::write(fd, line.data(), line.size()) < 0)
+    if (::write(fd, line.data(), line.size()) < 0
+        || ::access(end.c_str(), F_OK) == 0)
       break;
     context.sleep_for(10ms);
   }
