@@ -14,6 +14,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdlib>
+#include <fstream>
 #include <optional>
 #include <sstream>
 
@@ -112,7 +113,7 @@ CAF_TEST_FIXTURE_SCOPE(accidents_tests, fixture)
 CAF_TEST(a signal to all processes of a node ends no task) {
   begin();
   std::vector<std::string> ids;
-  for (auto script : {"sleep 60", "trap 'exit 0' TERM; sleep 60 & wait"})
+  for (auto script : {"sleep 600", "trap 'exit 0' TERM; sleep 600 & wait"})
     ids.push_back(run(script));
   for (auto pid : tree_of(node.keeper_pid()))
     ::kill(pid, SIGTERM);
@@ -171,15 +172,15 @@ CAF_TEST(a worker whose data folder is deleted starts anew) {
 
 CAF_TEST(output without end costs only its middle) {
   begin();
-  auto id = run("echo begin; head -c 30000000 /dev/zero | tr '\\0' x; sleep 1;"
-                "echo; echo end");
+  auto x = command("echo begin; head -c 30000000 /dev/zero | tr '\\0' x;"
+                   "sleep 4; echo; echo end");
+  x.mutable_retry()->set_attempts(1);
+  auto id = submit(*c, {x}).at(0);
   CAF_CHECK_EQUAL(await_end(*c, id).state(), proto::SUCCEEDED);
-  std::optional<uint64_t> bytes;
-  CAF_REQUIRE(eventually([&] {
-    bytes = disk_usage(node.data() / "work");
-    return bytes.has_value();
+  CAF_CHECK(eventually([&] {
+    auto bytes = disk_usage(node.data() / "work");
+    return bytes && *bytes < uint64_t{2} << 20;
   }));
-  CAF_CHECK(*bytes < uint64_t{2} << 20);
   auto said = coppice({"logs", id});
   CAF_CHECK(said.out.starts_with("begin\nx"));
   CAF_CHECK(said.out.ends_with("x\nend\n"));
@@ -188,7 +189,7 @@ CAF_TEST(output without end costs only its middle) {
 
 CAF_TEST(a task with many variables is known again by its key) {
   begin();
-  std::vector<std::string> words{"run", "--key", "k"};
+  std::vector<std::string> words{"run", "--key", "k", patience_option};
   for (auto letter = 'A'; letter <= 'H'; ++letter)
     words.insert(words.end(), {"--env", std::string{letter} + "=1"});
   words.insert(words.end(), {"--", "true"});
@@ -215,12 +216,14 @@ CAF_TEST(a clock that was ahead delays nothing) {
 
 CAF_TEST(a node that was off for days takes no time from its tasks) {
   begin_at("-3d");
-  auto x = command("sleep 2");
+  auto gate = folder.path() / "gate";
+  auto x = command("until [ -e " + gate.string() + " ]; do sleep 0.2; done");
   x.mutable_timeouts()->mutable_total()->set_seconds(3'600);
   auto id = submit(*c, {x}).at(0);
   CAF_REQUIRE(
     eventually([&] { return get_task(*c, id).state() == proto::RUNNING; }));
   begin_again();
+  std::ofstream{gate}.flush();
   CAF_CHECK_EQUAL(await_end(*c, id).state(), proto::SUCCEEDED);
 }
 

@@ -48,7 +48,7 @@ CAF_TEST(mistakes are one line and change nothing) {
   node.start();
   auto address = node.address();
   auto c = connect(node);
-  submit(*c, {noop()});
+  await_end(*c, submit(*c, {noop()}).at(0));
   CAF_CHECK_EQUAL(back_up(address).code, 0);
   auto good = read_file(file);
   // Files that cannot be written.

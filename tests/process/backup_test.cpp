@@ -82,6 +82,7 @@ public:
             if (!ids_.insert(id).second)
               twice_ = true;
           ++rounds;
+          std::this_thread::sleep_for(std::chrono::milliseconds{10});
         }
       }) {}
 

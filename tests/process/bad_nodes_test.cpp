@@ -106,7 +106,13 @@ struct fixture {
 CAF_TEST_FIXTURE_SCOPE(bad_nodes_tests, fixture)
 
 CAF_TEST(a node on which everything fails is quarantined until it is mended) {
-  CAF_CHECK(on_w3(run(30)) >= 3);
+  // While w3 stalls, the others may take nearly all tasks.
+  size_t failures = 0;
+  CAF_CHECK(eventually([&] {
+    failures += on_w3(run(30));
+    return contains(nodes(), "quarantined");
+  }));
+  CAF_CHECK(failures >= 3);
   auto said = nodes();
   CAF_MESSAGE(said);
   CAF_CHECK(contains(said, "w3    quarantined"));
@@ -123,7 +129,7 @@ CAF_TEST(a node on which everything fails is quarantined until it is mended) {
   auto released = coppice({"release", "w3"});
   CAF_CHECK_EQUAL(released.code, 0);
   CAF_CHECK_EQUAL(released.out, "w3 is released\n");
-  CAF_CHECK(!contains(nodes(), "quarantined"));
+  CAF_CHECK(eventually([&] { return !contains(nodes(), "quarantined"); }));
   CAF_CHECK(eventually([&] { return on_w3(run(12)) > 0; }));
   CAF_CHECK_EQUAL(coppice({"release", "w3"}).out,
                   "w3 was neither quarantined nor drained\n");

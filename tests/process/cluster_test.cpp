@@ -11,6 +11,7 @@
 #include <signal.h>
 
 #include <algorithm>
+#include <fstream>
 #include <memory>
 #include <set>
 
@@ -64,7 +65,9 @@ CAF_TEST(a task runs on while the leader changes and its result counts) {
   auto c = connect_to_all();
   CAF_REQUIRE(eventually([&] { return workers(*c) == 3; }));
   // These are more than the leader has slots, so some run elsewhere.
-  std::vector<proto::TaskSpec> specs(24, command("sleep 4"));
+  auto gate = folder.path() / "gate";
+  std::vector<proto::TaskSpec> specs(
+    24, command("until [ -e " + gate.string() + " ]; do sleep 1; done"));
   auto ids = submit(*c, specs);
   auto all_leased = [&] {
     return std::all_of(ids.begin(), ids.end(), [&](auto& id) {
@@ -74,6 +77,8 @@ CAF_TEST(a task runs on while the leader changes and its result counts) {
   CAF_REQUIRE(eventually(all_leased));
   auto& dead = leader();
   dead.kill_both();
+  CAF_REQUIRE(eventually([&] { return leader().name() != dead.name(); }));
+  std::ofstream{gate}.flush();
   auto elsewhere = 0;
   for (auto& id : ids) {
     auto x = await_end(*c, id);

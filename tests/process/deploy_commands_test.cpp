@@ -10,9 +10,11 @@
 #include <caf/test/unit_test.hpp>
 
 #include <atomic>
+#include <chrono>
 #include <fstream>
 #include <future>
 #include <string>
+#include <thread>
 
 using namespace coppice;
 using namespace coppice::test;
@@ -104,10 +106,10 @@ struct fixture {
   bool is_regenerated_after(const std::string& path, const std::string& why) {
     auto before = get(path).body;
     return eventually([&] {
-      get();
-      return prints({"regenerations", "--last", "1"}, why)
-             && prints({"regenerations", "--last", "1"}, "regenerated after")
-             && get().body != before;
+      auto now = get();
+      return now.status == 200 && now.body != before
+             && prints({"regenerations", "--last", "1"}, why)
+             && prints({"regenerations", "--last", "1"}, "regenerated after");
     });
   }
 
@@ -133,8 +135,10 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
   std::atomic<bool> is_over = false;
   auto failures = std::async(std::launch::async, [&] {
     auto n = 0;
-    while (!is_over)
+    while (!is_over) {
       n += get().status == 200 ? 0 : 1;
+      std::this_thread::sleep_for(std::chrono::milliseconds{10});
+    }
     return n;
   });
   auto broken = deploy("broken", keys);
@@ -164,7 +168,7 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
 
 CAF_TEST(a gauge and an orphan and a hang each get an instance regenerated) {
   auto keys = "gauge.heap.metric = heap_bytes\ngauge.heap.limit = 1000\n"
-              "memory_limit = 100MiB\nhang_timeout = 2s\nrequest_timeout = 1s\n"
+              "memory_limit = 100MiB\nhang_timeout = 6s\nrequest_timeout = 3s\n"
               "hold_time = 1s\n";
   CAF_REQUIRE_EQUAL(deploy("v1", keys).code, 0);
   CAF_REQUIRE(eventually([&] { return get().status == 200; }));
@@ -176,7 +180,9 @@ CAF_TEST(a gauge and an orphan and a hang each get an instance regenerated) {
     return prints({"service", "list"}, "4 (1 failed)");
   }));
   CAF_CHECK(prints({"events"}, "service web/0 failed on node"));
-  CAF_CHECK(prints({"service", "logs", "web"}, "the reason of"));
+  CAF_CHECK(eventually([&] {
+    return prints({"service", "logs", "web"}, "the reason of");
+  }));
   CAF_MESSAGE("after one failure, it stays with its files");
   CAF_CHECK(eventually([&] { return get().status == 200; }));
   CAF_CHECK(!prints({"events"}, "moves from"));
@@ -192,7 +198,9 @@ CAF_TEST(a daemon without a port is stopped and started) {
   CAF_CHECK(prints({"status"}, "service web is stopped"));
   CAF_CHECK_EQUAL(wait_for("restart"), 4);
   CAF_CHECK_EQUAL(wait_for("start"), 0);
-  CAF_CHECK(prints({"service", "logs", "web"}, " | begins\nweb/1@"));
+  CAF_CHECK(eventually([&] {
+    return prints({"service", "logs", "web"}, " | begins\nweb/1@");
+  }));
   CAF_CHECK(eventually([&] {
     return coppice({"service", "logs", "web/1"}).out == "begins\nbegins\n";
   }));

@@ -87,6 +87,7 @@ private:
     client c{options};
     auto request = batch();
     while (!stopping_) {
+      std::this_thread::sleep_for(std::chrono::milliseconds{5});
       auto reply = c.ask(request); // The same batch until it is accepted.
       std::unique_lock guard{lock_};
       if (!reply)
@@ -223,7 +224,7 @@ CAF_TEST(below the reserve new work is refused and all else goes on) {
   for (auto* word : {"sh", "-c"})
     spec.mutable_exec()->add_argv(word);
   spec.mutable_exec()->add_argv("until [ -e " + go.string()
-                                + " ]; do sleep 0.02; done");
+                                + " ]; do sleep 0.2; done");
   auto running = submit(*c, {spec, spec}).at(1);
   CAF_REQUIRE(eventually(
     [&] { return get_task(*c, running).state() == proto::RUNNING; }));

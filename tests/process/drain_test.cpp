@@ -35,20 +35,25 @@ proto::TaskSpec shell(const std::string& script) {
   return x;
 }
 
-/// Counts for some seconds, and saves its state only when it is asked to.
-proto::TaskSpec counter() {
+/// Counts to 30, and saves its state only when it is asked to. Only an attempt
+/// that has a checkpoint ends, and then creates the file *done*.
+proto::TaskSpec counter(const std::string& done) {
   return shell(
     "n=0\n"
     "[ -n \"$COPPICE_CHECKPOINT\" ] && n=$(cat \"$COPPICE_CHECKPOINT\")\n"
-    "while [ $n -lt 100 ]; do\n"
-    "  n=$((n + 1)); sleep 0.1\n"
+    "while [ $n -lt 30 ] || [ -z \"$COPPICE_CHECKPOINT\" ]; do\n"
+    "  n=$((n + (n < 30))); sleep 0.2\n"
     "  if [ -e \"$COPPICE_ATTEMPT_FOLDER/checkpoint-wanted\" ]; then\n"
+    // The drain command must still find this attempt on the node.
+    "    sleep 3\n"
     "    echo $n > \"$COPPICE_ATTEMPT_FOLDER/new\"\n"
     "    mv \"$COPPICE_ATTEMPT_FOLDER/new\" \"$COPPICE_ATTEMPT_FOLDER/state\"\n"
     "    echo checkpoint state >&$COPPICE_PROGRESS_FD\n"
     "  fi\n"
     "done\n"
-    "echo result $n >&$COPPICE_PROGRESS_FD\n");
+    "echo result $n >&$COPPICE_PROGRESS_FD\n"
+    "touch "
+    + done);
 }
 
 struct fixture {
@@ -84,7 +89,7 @@ struct fixture {
   }
 
   command_result coppice(std::vector<std::string> args) const {
-    args.insert(args.end(), {"--connect", manager->address()});
+    args.insert(args.end(), {"--connect", manager->address(), patience_option});
     return run_coppice(args);
   }
 
@@ -104,8 +109,9 @@ CAF_TEST_FIXTURE_SCOPE(drain_tests, fixture)
 
 CAF_TEST(a task moves at its checkpoint and goes on elsewhere) {
   add_worker("w1");
-  auto id = begin(counter());
-  auto plain = begin(shell("sleep 8"));
+  auto done = (folder.path() / "done").string();
+  auto id = begin(counter(done));
+  auto plain = begin(shell("until [ -e " + done + " ]; do sleep 0.5; done"));
   add_worker("w2");
   auto said = coppice({"drain", "w1", "--wait"});
   CAF_CHECK_EQUAL(said.code, 0);
@@ -114,7 +120,7 @@ CAF_TEST(a task moves at its checkpoint and goes on elsewhere) {
   CAF_CHECK(contains(said.out, "nothing runs on w1 any more"));
   auto task = await_end(*c, id);
   CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
-  CAF_CHECK_EQUAL(task.result(), "100");
+  CAF_CHECK_EQUAL(task.result(), "30");
   CAF_REQUIRE_EQUAL(task.attempts_size(), 2);
   CAF_CHECK_EQUAL(task.attempts(0).reason(), proto::NODE_DRAINED);
   CAF_CHECK_EQUAL(task.attempts(1).node(), "w2");
@@ -151,7 +157,7 @@ CAF_TEST(a drained node stays so through restarts until it is released) {
 
 CAF_TEST(what saves no checkpoint is stopped at the deadline and not before) {
   add_worker("w1");
-  auto id = begin(shell("sleep 30"));
+  auto id = begin(shell("sleep 600"));
   auto before = std::chrono::steady_clock::now();
   CAF_CHECK_EQUAL(coppice({"drain", "w1", "--deadline", "2s"}).code, 0);
   manager->kill_both();
@@ -173,6 +179,8 @@ CAF_TEST(a mistyped node is said and changes nothing) {
     CAF_CHECK_EQUAL(said.code, 4);
     CAF_CHECK(contains(said.err, "there is no node 'w9'"));
   }
+  CAF_REQUIRE(
+    eventually([&] { return find_node(*c, "m1").state() == "healthy"; }));
   auto alive = coppice({"forget", "m1"});
   CAF_CHECK_EQUAL(alive.code, 4);
   CAF_CHECK(contains(alive.err, "is healthy; stop it first"));

@@ -20,7 +20,7 @@ struct fixture : one_node {
   fixture()
     : one_node({{"node.roles", std::string{"manager"}},
                 {"files.max_size", std::string{"256MiB"}},
-                {"lease.duration", std::string{"3s"}}}),
+                {"lease.duration", std::string{"5s"}}}),
       worker(folder.path(), "w2",
              {{"node.roles", std::string{"worker"}},
               {"worker.managers", node.address()}}) {
@@ -72,14 +72,14 @@ CAF_TEST(one sentence says why a flow failed) {
 }
 
 CAF_TEST(a lost attempt keeps its output and its progress) {
-  // The managers' copy of the output lags by a second, so the job sleeps that
-  // long.
+  // The managers' copy of the output lags by a second, so the job sleeps
+  // longer than that.
   std::ofstream{path("job")} << R"(
     [ -n "$COPPICE_CHECKPOINT" ] || {
       echo 6 >s; echo checkpoint s >&$COPPICE_PROGRESS_FD; exit 1; }
     echo resumed; echo progress 60 >&$COPPICE_PROGRESS_FD
     truncate -s 300M m
-    sleep 1; echo checkpoint m >&$COPPICE_PROGRESS_FD; sleep 60
+    sleep 4; echo checkpoint m >&$COPPICE_PROGRESS_FD; sleep 600
   )";
   auto id = id_of({"run", "--attempts", "2", "--", "sh", path("job")});
   CAF_CHECK(eventually([&] { return prints({"task", id}, "was refused"); }));

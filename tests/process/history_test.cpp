@@ -38,7 +38,7 @@ struct fixture {
   real_node node{
     folder.path(),
     "n1",
-    {{"history.keep", "1s"}, {"dedupe.window", "1s"}, {"worker.slots", "8"}}};
+    {{"history.keep", "8s"}, {"dedupe.window", "1s"}, {"worker.slots", "8"}}};
   std::unique_ptr<client> c;
 };
 

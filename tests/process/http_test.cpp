@@ -33,6 +33,7 @@ struct fixture {
   fixture() {
     node.set("node.roles", "manager,worker,gateway");
     node.set("http.listen", "127.0.0.1:" + std::to_string(port));
+    node.set("http.dashboard", "127.0.0.1:0");
   }
 
   /// Starts *x* and waits until its gateway is ready.
@@ -189,7 +190,8 @@ CAF_TEST(numbers and the description are served) {
 CAF_TEST(nodes and products are shown and nodes are drained) {
   start(node, port);
   http_socket c{port};
-  submit(c, R"({"kind":"noop","product":"reports"})");
+  await(c, submit(c, R"({"kind":"noop","product":"reports"})"),
+        proto::SUCCEEDED);
   auto nodes = read_json<proto::NodesReply>(c.ask("GET", "/v1/nodes").body);
   CAF_REQUIRE_EQUAL(nodes.nodes_size(), 1);
   CAF_CHECK(nodes.nodes(0).name() == "n1");

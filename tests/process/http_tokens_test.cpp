@@ -24,6 +24,7 @@ struct fixture {
     node.set("node.roles", "manager,worker,gateway");
     // Allowed beyond loopback, because the gateway requires tokens.
     node.set("http.listen", "0.0.0.0:" + std::to_string(port));
+    node.set("http.dashboard", "127.0.0.1:0");
   }
 
   void await_ready() {

@@ -73,7 +73,8 @@ struct fixture : real_cluster {
   }
 
   command_result change(std::vector<std::string> words) {
-    words.insert(words.begin(), {"manager", "--connect", addresses()});
+    words.insert(words.begin(),
+                 {"manager", "--connect", addresses(), patience_option});
     return run_coppice(words);
   }
 
@@ -173,6 +174,12 @@ CAF_TEST(any manager says what it knows when nobody leads) {
              " ago, when this manager was last known to be up to date");
   };
   CAF_CHECK(eventually(knows));
+  // A follower may be behind.
+  CAF_CHECK(eventually([&] {
+    auto list = ask({"tasks", "--stale", "--all"}).out;
+    return std::ranges::all_of(
+      acknowledged, [&](auto& x) { return contains(list, x + " "); });
+  }));
   for (auto& x : nodes)
     if (x.get() != &last)
       x->kill_both();

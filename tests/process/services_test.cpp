@@ -52,6 +52,7 @@ std::map<std::string, std::string> settings(const std::string& roles,
 struct fixture {
   fixture() {
     gateway.set("http.listen", "127.0.0.1:" + std::to_string(port));
+    gateway.set("http.dashboard", "127.0.0.1:0");
     for (auto* x : {&manager, &w1, &w2, &gateway})
       x->start();
   }

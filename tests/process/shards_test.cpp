@@ -150,6 +150,8 @@ CAF_TEST(a key names one task wherever its product has moved) {
     clients.emplace_back([&] {
       auto to = connect(*node);
       for (auto i = 0; i < keys; i += 10) {
+        // The clients must not finish before the product has moved.
+        eventually([&] { return moves > i / 100; });
         std::vector<proto::TaskSpec> batch;
         for (auto j = i; j < i + 10; ++j)
           batch.push_back(task_of("p", "k" + std::to_string(j)));

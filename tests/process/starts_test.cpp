@@ -86,6 +86,7 @@ CAF_TEST(a node leaves the children of others alone) {
                          + "\nexec " COPPICE_BINARY " \"$@\"")};
   node.start();
   auto c = connect(node);
+  CAF_REQUIRE(eventually([&] { return takes_tasks(find_node(*c, "n1")); }));
   auto before = find_node(*c, "n1").incarnation();
   auto sidecar = std::stoi(read_file(path("sidecar")));
   auto pid = find_below(node.keeper_pid(), "coppice-node");
@@ -126,6 +127,7 @@ CAF_TEST(input is read from where it was left) {
   real_node node{folder.path(), "n1"};
   node.start();
   auto c = connect(node);
+  CAF_REQUIRE(eventually([&] { return takes_tasks(find_node(*c, "n1")); }));
   auto said
     = run_program({"/bin/sh", "-c",
                    "read -r first; exec " COPPICE_BINARY " run --connect "
@@ -142,6 +144,7 @@ CAF_TEST(tasks wait for their time and for people through restarts) {
   real_node node{folder.path(), "n1", {{"worker.slots", "4"}}};
   node.start();
   auto c = connect(node);
+  CAF_REQUIRE(eventually([&] { return takes_tasks(find_node(*c, "n1")); }));
   auto run = [&](std::vector<std::string> how) {
     how.insert(how.begin(), {"run", "--connect", node.address()});
     how.insert(how.end(), {"--", "true"});
@@ -152,8 +155,8 @@ CAF_TEST(tasks wait for their time and for people through restarts) {
   auto change = [&](const char* what, const std::string& id) {
     return run_coppice({what, "--connect", node.address(), id}).code;
   };
-  auto in = run({"--in", "4s"});
-  auto date = std::time(nullptr) + 4;
+  auto in = run({"--in", "15s"});
+  auto date = std::time(nullptr) + 15;
   char text[32];
   std::strftime(text, sizeof(text), "%F %T", std::localtime(&date));
   auto at = run({"--at", text});
@@ -166,7 +169,7 @@ CAF_TEST(tasks wait for their time and for people through restarts) {
   for (auto& id : {in, at}) {
     auto task = await_end(*c, id);
     CAF_CHECK_EQUAL(task.state(), proto::SUCCEEDED);
-    CAF_CHECK(task.attempts(0).leased_ms() - task.submitted_ms() > 2'500);
+    CAF_CHECK(task.attempts(0).leased_ms() - task.submitted_ms() > 10'000);
   }
   CAF_CHECK(get_task(*c, paused).paused());
   CAF_CHECK_EQUAL(change("resume", paused), 0);

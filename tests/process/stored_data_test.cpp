@@ -84,7 +84,9 @@ struct fixture : stored_data {
     check_tasks(formats / "26/tasks.json", 4);
     CAF_CHECK(says({"task", "1.1.3", "--json"}, "RETRY_NEVER"));
     CAF_CHECK(says({"explain", "1.1.3"}, "waits for task 1.1.2 to succeed"));
-    CAF_CHECK(says({"explain", "1.1.4"}, "private queue"));
+    CAF_CHECK(eventually([&] {
+      return says({"explain", "1.1.4"}, "private queue");
+    }));
     CAF_CHECK_EQUAL(coppice({"resume", "1.1.2"}).code, 0);
     CAF_CHECK(eventually([&] { return says({"logs", "1.1.3"}, "kept"); }));
     CAF_CHECK_EQUAL(node.stop(), 0);

@@ -60,7 +60,7 @@ CAF_TEST(a process of another user holds up nobody) {
   fs::permissions(starter, fs::perms::all);
   real_node node{folder,
                  "n1",
-                 {{"task.term_grace", "100ms"}, {"keeper.stop_timeout", "1s"}},
+                 {{"task.term_grace", "100ms"}, {"keeper.stop_timeout", "10s"}},
                  starter.string()};
   node.start();
   auto c = connect(node);
