@@ -236,7 +236,8 @@ void autonomy::judge() {
   for (auto& [id, unused] : ran_on_)
     expect(
       test::eventually(
-        [&] { return test::has_ended(test::get_task(*client_, id)); }, limit),
+        [&, id = id] { return test::has_ended(test::get_task(*client_, id)); },
+        limit),
       "task " + id + " does not end");
   auto seen = read_journal(world_.journal_file());
   for (auto& [id, unused] : ran_on_)
