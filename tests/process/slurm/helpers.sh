@@ -12,10 +12,11 @@ job() {
 
 # await COMMAND...: repeats a command until it succeeds, for at most 300 s.
 await() {
-  local deadline=$((SECONDS + 300))
+  local deadline=$((SECONDS + 300)) tenths=1
   until "$@"; do
     ((SECONDS < deadline)) || { echo "timeout: $*"; return; }
-    sleep 0.1
+    sleep "0.$tenths"
+    ((tenths == 5)) || ((++tenths))
   done
 }
 

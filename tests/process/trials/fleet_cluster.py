@@ -38,4 +38,7 @@ class FleetCluster(SecureCluster):
         """Waits until all fleet workers are forgotten, and checks that none of their credentials is left."""
         eventually(lambda: all(x.get("manager") for x in self.rows("nodes").values()), "all are forgotten", pause=0.3)
         assert {x["holder"]["kind"] for x in self.rows("tls", "list").values()} == {"MANAGER", "FLEET"}
-        self.ask("status", "--check")
+        self.await_no_problems()
+
+    def await_no_problems(self):
+        eventually(lambda: self.run("status", "--check").returncode == 0, "a status without problems", pause=0.3)

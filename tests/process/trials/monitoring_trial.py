@@ -7,6 +7,7 @@ BINARY is the program coppice. TOOLS is the folder that scripts/install-promethe
 """
 
 import argparse
+import concurrent.futures
 import contextlib
 import ctypes
 import http.client
@@ -23,6 +24,7 @@ import time
 import urllib.parse
 
 from clocked_cluster import PR_SET_PDEATHSIG, SKIPPED, Node, eventually, free_ports
+from patience import with_patience
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "examples" / "monitoring"
@@ -122,7 +124,7 @@ class Trial:
                               stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, timeout=120, check=False)
 
     def run_ok(self, *words: str) -> str:
-        done = self.run_cli(*words)
+        done = self.run_cli(*with_patience(words))
         require(done.returncode == 0, f"coppice {' '.join(words)}: {done.stdout}")
         return done.stdout
 
@@ -229,8 +231,11 @@ class Trial:
         for place, node in enumerate(self.nodes):
             eventually(lambda x=node: f" error [{x.name}] {DATA_LOSS_MESSAGE}" in x.log(),
                        f"the log of {node.name} tells of it")
-            for words in ["status"], ["managers"], ["managers", "--stale"], ["run", "--", "true"]:
-                printed = " ".join(self.run_cli(words[0], "--patience=500ms", *words[1:], node=place).stdout.split())
+            commands = ("status",), ("managers",), ("managers", "--stale"), ("run", "--", "true")
+            with concurrent.futures.ThreadPoolExecutor() as pool:  # Each may wait 4 s for a leader.
+                answers = {words: pool.submit(self.run_cli, *words, node=place) for words in commands}
+            for words, answer in answers.items():
+                printed = " ".join(answer.result().stdout.split())
                 require(DATA_LOSS_MESSAGE in printed and "coppice restore" in printed and "elect" not in printed,
                         f"coppice {' '.join(words)} at {node.name}: {printed}")
         if self.prometheus:

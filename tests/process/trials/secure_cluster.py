@@ -9,6 +9,7 @@ import sys
 import threading
 
 from clocked_cluster import PATIENCE, Node, eventually
+from patience import with_patience
 
 HOST = "10.7.0.1"  # Not loopback, so it counts as another machine.
 
@@ -79,7 +80,7 @@ class SecureCluster:
 
     def ask(self, *words, **options):
         """Runs a coppice command that must succeed, and returns its output."""
-        done = self.run(*words, **options)
+        done = self.run(*with_patience(words), **options)
         assert done.returncode == 0, (words, done)
         return done.stdout
 
@@ -99,7 +100,7 @@ class SecureCluster:
         return next(iter(self.nodes.values()))
 
     def invite(self, *whom):
-        return self.ask("tls", "invite", *whom, "-c", self.first.address, "--patience=30s").strip()
+        return self.ask("tls", "invite", *whom, "-c", self.first.address).strip()
 
     def enrol(self, kind, node):
         """Gives a node a credential as a "manager" or "worker"."""
@@ -137,7 +138,7 @@ class Load:
 
     def work(self):
         """Runs one task after another, and records the outcomes, until `over` is set."""
-        while not self.over.wait(0.05):
+        while not self.outcomes or not self.over.wait(0.2):
             self.outcomes.append(self.cluster.run(
                 "run", "--wait", "--patience=30s", "--", "sh", "-c", f"echo {len(self.outcomes)} >>{self.file}",
                 client=self.client))

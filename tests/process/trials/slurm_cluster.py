@@ -48,6 +48,9 @@ class SlurmCluster(SecureCluster):
         eventually((self.work / name).exists, name)
 
     def kill_leader(self):
-        shard = next(x for x in map(json.loads, self.ask("shards", "--json").splitlines()) if x["group"] == "shard-0")
-        self.nodes[shard["leader"]].kill()
-        return self.nodes[shard["leader"]]
+        def find_leader():
+            shards = map(json.loads, self.ask("shards", "--json").splitlines())
+            return next(x for x in shards if x["group"] == "shard-0").get("leader")
+        leader = self.nodes[eventually(find_leader, "a leader", pause=0.1)]
+        leader.kill()
+        return leader

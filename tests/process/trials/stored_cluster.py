@@ -13,6 +13,7 @@ import subprocess
 import tempfile
 
 from clocked_cluster import Node, eventually, free_ports
+from patience import with_patience
 
 # The managers store BLOB as a chunk file, and SMALL in their tables.
 BLOB = random.Random(0).randbytes(600_000)
@@ -56,7 +57,7 @@ class Cluster:
 
     def ask(self, *words, **more):
         """Runs a coppice command that must succeed, and returns its output."""
-        done = self.run(*words, **more)
+        done = self.run(*with_patience(words), **more)
         assert done.returncode == 0, done
         return done.stdout
 
@@ -81,7 +82,7 @@ class Cluster:
     def has_file(self):
         """Returns whether the outputs that `fill` stored can be fetched, and checks their contents."""
         shutil.rmtree(self.folder / "got", ignore_errors=True)
-        if self.run("get", self.with_file, "--to=got").returncode != 0:
+        if self.run("get", self.with_file, "--to=got", "--patience=15s").returncode != 0:
             return False
         assert (self.folder / "got/copy").read_bytes() == BLOB, "the file has changed"
         assert (self.folder / "got/small").read_bytes() == SMALL, "the small file has changed"
@@ -109,7 +110,8 @@ class Cluster:
                 and not any(self.folder.glob("*/damaged*")) and all(self.tasks_of(x) == self.tasks for x in self.nodes))
 
     def await_success(self, task):
-        eventually(lambda: self.rows("task", task)[0]["state"] == "SUCCEEDED", f"the end of {task}", pause=0.1)
+        eventually(lambda: any(x["state"] == "SUCCEEDED" for x in self.rows("task", task)), f"the end of {task}",
+                   pause=0.1)
 
     def says(self, text):
         """Waits until `coppice status` prints *text*."""

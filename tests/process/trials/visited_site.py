@@ -46,7 +46,7 @@ class Site:
         for node in self.front, self.back:
             node.fakes_time = False
             node.start()
-        eventually(lambda: self.run("nodes").count("healthy") == 2, "two healthy nodes")
+        eventually(lambda: self.run("nodes", "--patience=30s").count("healthy") == 2, "two healthy nodes")
         file = self.folder / "services.conf"
         file.write_text(others + "".join(
             f"[service.{name}]\nlabels = at={node}\naccess = public\nhost = {name}.localhost\n{settings}\n"
