@@ -20,6 +20,7 @@ import time
 
 import stored_cluster
 from clocked_cluster import eventually
+from seeds import first_seed
 
 BLOCK = 4096
 FAULTS = ["flipped", "flipped", "zeroed", "halved", "emptied", "missing"]
@@ -141,12 +142,11 @@ def try_one(cluster, fault):
         return "refused to start"
     eventually(lambda: f"'{fault.file}'" in node.log() or "damaged chunks" in node.log()
                or cluster.run("tasks", "--limit=1", "--patience=200ms").returncode == 0, "a verdict")
-    found = cluster.tasks_of(node)
+    eventually(lambda: cluster.tasks_of(node) == cluster.tasks or " error " in node.log(), "all tasks", pause=0.2)
     assert node.log().count("ended with signal") <= 1, "a loop of crashes"
     if " error " in node.log():
         assert len(re.findall("this manager: |were set aside", node.log())) == 1, "the damage is not named once"
         return "named the file, and went on without it"
-    assert found == cluster.tasks, "tasks are lost"
     if not cluster.has_file():
         eventually(lambda: "damaged chunks" in node.log(), "the reason why the file cannot be had")
         return "named the file, and went on without it"
@@ -182,7 +182,7 @@ def main():
     parser.add_argument("binary")
     parser.add_argument("--three", type=int, default=300, help="faults on one of three managers")
     parser.add_argument("--one", type=int, default=200, help="faults on a single manager")
-    parser.add_argument("--first", type=int, default=1, help="the first seed")
+    parser.add_argument("--first", type=int, default=first_seed(), help="the first seed")
     parser.add_argument("--lanes", type=int, default=5, help="clusters at a time")
     args = parser.parse_args()
     has_failed = False

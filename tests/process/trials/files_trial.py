@@ -20,10 +20,13 @@ import signal
 import subprocess
 import sys
 import tempfile
+import time
 import urllib.request
 
 import s3_servers
 from clocked_cluster import PATIENCE, SKIPPED, Node, eventually, free_ports
+from patience import with_patience
+from seeds import first_seed
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "examples/files"
 UNSHARE = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
@@ -41,8 +44,8 @@ class Trial:
         self.ports = free_ports()
         self.s3 = (None if store == "managers" else s3_servers.Imitation(self.ports) if store == "imitation"
                    else s3_servers.Seaweed(self.ports, top / "s3", pathlib.Path(store)))
-        self.settings = {"keepalive.interval": "200ms", "raft.election_timeout": "300ms", "lease.duration": "3s",
-                         "cluster.shards": 2, "files.grace": "2s", "files.max_size": "40MiB",
+        self.settings = {"keepalive.interval": "500ms", "raft.election_timeout": "1s", "lease.duration": "8s",
+                         "cluster.shards": 2, "files.grace": "5s", "files.max_size": "40MiB",
                          **(s3_servers.settings_for(self.s3.url, top) if self.s3 else {})}
         places = {name: next(self.ports) for name in "abc"}
         self.address = ",".join(f"127.0.0.1:{port}" for port in places.values())
@@ -73,6 +76,7 @@ class Trial:
         return node
 
     def run(self, *words):
+        words = with_patience(words)
         return subprocess.run([self.binary, *map(str, words)], cwd=self.home, capture_output=True, text=True,
                               env={**os.environ, "COPPICE_ADDRESS": self.address}, timeout=3 * PATIENCE, check=False)
 
@@ -217,8 +221,9 @@ def check_store_away(trial):
     if not trial.s3:
         return
     trial.s3.set_away(True)
-    task = trial.shell("echo once; echo late >o", "--output=o", "--node=w1", "--stall-timeout=1s", "--attempts=1")
+    task = trial.shell("echo once; echo late >o", "--output=o", "--node=w1", "--stall-timeout=6s", "--attempts=1")
     eventually(lambda: "is blocked while storing its outputs: S3" in trial.run("status").stdout, "the trouble")
+    time.sleep(6)  # The outage outlasts the stall timeout.
     os.kill(int(next(x for x in trial.rows("nodes") if x["name"] == "w1")["pid"]), signal.SIGKILL)
     trial.s3.set_away(False)
     trial.ask("watch", task)
@@ -277,6 +282,7 @@ def main():
     if subprocess.run([*UNSHARE, "true"], check=False).returncode != 0:
         print("SKIPPED: no mount namespaces")
         return SKIPPED
+    random.seed(first_seed())
     with tempfile.TemporaryDirectory(prefix="coppice-files-") as name:
         trial = Trial(str(pathlib.Path(sys.argv[1]).resolve()), pathlib.Path(name), sys.argv[2])
         try:

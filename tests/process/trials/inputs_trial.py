@@ -12,6 +12,7 @@ import subprocess
 import sys
 
 import side_by_side
+from seeds import first_seed
 from service_cluster import ServiceCluster
 
 NAMES = ["a", "b", "ab", "a.log", "a b", "#a", "!a", "é", "1", "[a]"]
@@ -46,7 +47,7 @@ def like_git(*place):
     """Checks on random trees that both clients ignore the same files as git."""
     with ServiceCluster(*place) as x:
         (top := x.folder / "project").mkdir()
-        for seed in range(int(os.environ.get("TREES", 40))):
+        for seed in range(first_seed(), first_seed() + int(os.environ.get("TREES", 40))):
             make_random_tree(top / str(seed), random.Random(seed), 3)
         files = set(output(x, top, *LIST).stdout.splitlines())
         output(x, top, "git", "init")
@@ -126,7 +127,7 @@ def reporter(*place):
             return done.returncode, done.stderr, lines.read()
 
     with ServiceCluster(*place) as x:
-        rng = random.Random(1)
+        rng = random.Random(first_seed())
         odd = ["5", "5", "a/b", "1.5", ".5", "7.", "1.2.3", "5%", "", "a b", "a\nb", "-x", "--", "a//b", "--weight=2",
                "--weight=0", "x" * 5000, "\\"]
         for words in [["stage", "--weight=2", "a/b", "5"],

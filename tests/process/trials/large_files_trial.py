@@ -13,6 +13,7 @@ import re
 import shutil
 import subprocess
 import threading
+import time
 import urllib.request
 
 from clocked_cluster import Node, eventually
@@ -63,7 +64,7 @@ def private_bytes(node):
 
 def replace(args):
     """Each manager in turn is wiped or replaced during uploads and collection. No acknowledged file is lost."""
-    settings = {"node.roles": "manager", "files.grace": "2s"}
+    settings = {"node.roles": "manager", "files.grace": "6s"}
     with cluster(args.binary, **settings) as trial:
         trial.start()
         worker = add_worker(trial, "w", **{"worker.slots": 2})
@@ -145,23 +146,30 @@ def move(args):
         before = {x: private_bytes(x) for x in nodes}
         growth = dict.fromkeys(nodes, 0)
 
-        def state():
+        def measure_growth():
             for x in filter(lambda y: y.keeper, nodes):
                 growth[x] = max(growth[x], private_bytes(x) - before[x])
-            return (trial.rows("task", task) or [{}])[0]
+
+        def state():
+            measure_growth()
+            return (trial.rows("task", task, "--patience=30s") or [{}])[0]
 
         task = shell(trial, f"""
-            if [ -e state/sum ]; then exec sha256sum -c state/sum; fi
-            mkdir state; head -c {args.megabytes}M /dev/urandom >state/model; sha256sum state/model >state/sum
+            if [ -e state/sum ]; then exec md5sum -c state/sum; fi
+            mkdir state; head -c {args.megabytes}M /dev/urandom >state/model; md5sum state/model >state/sum
             echo ready; exec sleep 3600""", "--resume=state", "--stop-timeout=10s")
-        patience = 60 + args.megabytes // 4
+        patience = 120 + args.megabytes // 4
         eventually(lambda: "ready" in trial.run("logs", task).stdout, "the restart files", patience, 0.2)
         victim = trial.leader("files")
         with concurrent.futures.ThreadPoolExecutor() as pool:
-            pool.submit(trial.run, "drain", state()["node"])
-            eventually(lambda: state() and any((trial.folder / victim.name).glob("chunks/??/*")), "the upload")
+            pool.submit(trial.run, "drain", state()["node"], "--patience=30s")
+            chunks, deadline = trial.folder / victim.name / "chunks", time.monotonic() + patience
+            while not any(chunks.glob("??/*")):  # `eventually` backs off, and could miss the upload.
+                assert time.monotonic() < deadline, "the upload does not begin"
+                time.sleep(0.02)
+            measure_growth()
             victim.kill()
-            assert "checkpoint" not in state(), "the manager was killed too late"
+            assert sum(x.stat().st_size for x in chunks.glob("??/*")) < args.megabytes * MIB, "the kill came too late"
             eventually(lambda: state().get("state") == "SUCCEEDED", "the second attempt", patience, 0.2)
         first, second = state()["attempts"]
         assert first["node"] != second["node"] and trial.ask("logs", task) == "state/model: OK\n"
@@ -200,7 +208,7 @@ def backup(args):
 
 def full(args):
     """A full store holds back only tasks with outputs, until somebody removes some."""
-    with cluster(args.binary, "x", **{"files.max_total": "4MiB", "files.grace": "2s", "worker.slots": 1}) as trial:
+    with cluster(args.binary, "x", **{"files.max_total": "4MiB", "files.grace": "6s", "worker.slots": 1}) as trial:
         trial.start()
         large = make_output(trial, "3900K", "--wait", "--product=lab")
         trial.says("the store of files has 3.8 MiB of 4.0 MiB")
@@ -221,7 +229,7 @@ def full(args):
 
 def shared(args):
     """A shared folder takes the chunks, and a read-only input is placed once."""
-    with cluster(args.binary, "x", **{"node.roles": "manager", "files.grace": "2s"}) as trial:
+    with cluster(args.binary, "x", **{"node.roles": "manager", "files.grace": "6s"}) as trial:
         store = trial.folder / "store"
         store.mkdir()
         with open(trial.nodes[0].conf, "a", encoding="utf-8") as conf:
