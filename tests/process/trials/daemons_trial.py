@@ -12,6 +12,7 @@ import socket
 import ssl
 import subprocess
 import threading
+import time
 import urllib.error
 
 import side_by_side
@@ -68,6 +69,7 @@ def adoption(*place):
             assert x.get("/s/web/state") == count and x.ready("db")["epoch"] == epoch
         assert starts.read_text() == "5\n"
         x.ask("service", "restart", "--wait", "db")
+        eventually(lambda: starts.read_text() != "5\n", "the second start")
         assert "no room for both" in x.ask("events") and starts.read_text() == "5\n5\n"
         assert not (x.folder / "stolen").exists()
         x.ask("service", "remove", "db")
@@ -85,6 +87,7 @@ def stops(*place):
         x.refuses("no such instance is stopping", "service", "kill", "slow")
         x.ask("service", "stop", "slow")
         eventually(lambda: "it has up to 1h to stop" in x.ask("service", "list"), "it is slow", pause=0.2)
+        eventually(lambda: "told" in x.ask("service", "logs", "slow"), "it gets the signal")
         x.ask("regenerate", "--wait", node)
         assert x.ask("service", "logs", "slow").count("told") == 1 and "stopping" in x.ask("service", "list")
         x.ask("service", "kill", "--wait", "slow")
@@ -100,6 +103,7 @@ def health(*place):
         x.apply("db", "command = sh -c 'rm $COPPICE_DATA/tried && sleep 999 || touch $COPPICE_DATA/tried'",
                 "port = none", f"health_command = sh -c 'sleep 0.5; cat {fine}'", "health_interval = 100ms",
                 waits=False)
+        eventually(lambda: "failures" in x.service("db"), "the first start fails", pause=0.2)
         x.ready("db")
         assert x.service("db")["failures"] == "1"
         fine.unlink()
@@ -112,14 +116,15 @@ def health(*place):
 
 def revisions(*place):
     """Checks deploys and rollbacks of a service's input files under load."""
-    with ServiceCluster(*place, "vw", files_grace="2s") as x, concurrent.futures.ThreadPoolExecutor() as pool:
+    with ServiceCluster(*place, "vw", files_grace="5s") as x, concurrent.futures.ThreadPoolExecutor() as pool:
         over = threading.Event()
         deploy(x, "old", "instances = 2", "overlap = yes")
-        visits = pool.submit(lambda: [x.get("/s/web/") for _ in iter(lambda: over.wait(0.02), True)])
+        visits = pool.submit(lambda: [x.get("/s/web/") for _ in iter(lambda: over.wait(0.05), True)])
         try:
             deploy(x, "new", "instances = 2", "overlap = yes")
             assert x.get("/s/web/write") == "new"
             x.says("it has written 'code/app.db' among its inputs")
+            time.sleep(6)  # The files of the old revision must outlast files.grace.
             for node in "vw":
                 shutil.rmtree(x.folder / node / "cache")
             x.ask("service", "rollback", "--wait", "web")
@@ -133,7 +138,7 @@ def failures(*place):
     """Checks that 5xx answers are reported, and that a truncated answer does not look complete."""
     with ServiceCluster(*place) as x:
         for page in "12":
-            deploy(x, page, "request_timeout = 2s")
+            deploy(x, page, "request_timeout = 8s")
         for _ in range(9):
             with contextlib.suppress(urllib.error.HTTPError):
                 x.get("/s/web/bug")

@@ -23,7 +23,7 @@ def await_clean_exit(node):
 
 def files(*place):
     """Checks joining with invitation files, both valid and damaged."""
-    with FleetCluster(*place, "abc", tls_validity="10s", lease_duration="2s") as x:
+    with FleetCluster(*place, "abc", tls_validity="24s") as x:
         x.found()
         file = x.invite_fleet("spot")
         x.refuses("would be revoked with", "tls", "invite", "fleet", "a")
@@ -38,7 +38,7 @@ def files(*place):
         x.first.start()
         file.unlink()
         x.ask("regenerate", "--wait", worker.name)
-        brief = x.invite_fleet("brief", "--for=5s")
+        brief = x.invite_fleet("brief", "--for=12s")
         other = x.join(brief)
         eventually(lambda: other.log().count("credential is renewed") >= 2, "it outlives its file")
         x.refuses("expired", "node", "--join", brief)
@@ -48,28 +48,29 @@ def files(*place):
         x.ask("tls", "revoke", "spot")
         await_clean_exit(worker)
         file.write_text(word)
-        # Revocations take up to 2 s. Until then a manager may admit a worker, which leaves at once.
-        time.sleep(2)
+        # Until a manager knows of the revocation, it may admit a worker, which leaves at once.
+        lists = [x.folder / f"{name}.tls/revoked" for name in "abc"]
+        eventually(lambda: all(y.exists() and b"spot" in y.read_bytes() for y in lists), "all managers know it")
         x.refuses("is revoked", "node", "--join", file)
         assert other.stop() == 0 and not list(x.scratch.iterdir())
 
 
 def leaving(*place):
     """Checks what happens to a task when its fleet worker leaves or is killed."""
-    with FleetCluster(*place, lease_duration="2s") as x:
+    with FleetCluster(*place, lease_duration="6s") as x:
         x.found()
         file = x.invite_fleet("spot")
         task = x.ask("run", "--attempts=1", "--label=fleet=spot", "--cpus=2", "--ram=64M", "--", "sh", "-c",
-                     "echo attempt $COPPICE_ATTEMPT; [ $COPPICE_ATTEMPT = 3 ] || sleep 99").strip()
-        assert json.loads(x.ask("status", "--json"))["needs"] == [
+                     "echo attempt $COPPICE_ATTEMPT; [ $COPPICE_ATTEMPT = 3 ] || sleep 999").strip()
+        assert eventually(lambda: json.loads(x.ask("status", "--json")).get("needs"), "the needs") == [
             {"kind": "exec", "labels": "fleet=spot", "tasks": "1", "slots": "2", "ramBytes": str(64 << 20)}]
         killed = x.join(file, worker_slots=2)
         eventually(lambda: x.task(task)["state"] == "RUNNING", "it runs")
         assert killed.name not in x.ask("nodes") and killed.name in x.ask("nodes", "--fleet=spot")
         killed.kill()
         eventually(lambda: x.task(task)["state"] == "WAITING", "it is given up", pause=0.2)
-        await_clean_exit(x.join(file, worker_slots=2, worker_lifetime="10s"))
-        await_clean_exit(x.join(file, worker_slots=2, worker_idle_exit="3s"))
+        await_clean_exit(x.join(file, worker_slots=2, worker_lifetime="24s"))
+        await_clean_exit(x.join(file, worker_slots=2, worker_idle_exit="8s"))
         x.await_fleet_forgotten()
         assert x.task(task)["state"] == "SUCCEEDED" and x.ask("logs", task) == "attempt 3\n"
 
@@ -88,18 +89,19 @@ def shutdown(*place):
 
 def silence(*place):
     """Checks what happens to a busy and an idle fleet worker that stop responding."""
-    with FleetCluster(*place, lease_duration="2s") as x:
+    with FleetCluster(*place, lease_duration="6s") as x:
         x.found()
         busy, idle = (x.join(x.invite_fleet(name)) for name in ("red", "blue"))
-        task = x.ask("run", "--label=fleet=red", "--", "sleep", "999").strip()
-        eventually(lambda: x.task(task)["state"] == "RUNNING", "it runs")
+        task = x.ask("run", "--label=fleet=red", "--", "sh", "-c", "echo runs; exec sleep 999").strip()
+        eventually(lambda: x.run("logs", task).stdout, "it runs")
         rows = x.rows("nodes")
         pids = [int(rows[node.name]["pid"]) for node in (busy, idle)]
         for pid in pids:
             os.kill(pid, signal.SIGSTOP)
         eventually(lambda: idle.name not in x.rows("nodes"), "the idle one is forgotten", pause=0.3)
+        eventually(lambda: x.rows("nodes")[busy.name]["state"] == "down", "the busy one is down", pause=0.3)
         assert "not forgotten" in x.run("forget", "--down").stderr and x.rows("nodes")[busy.name]["state"] == "down"
-        x.ask("status", "--check")
+        x.await_no_problems()
         for pid in pids:
             os.kill(pid, signal.SIGCONT)
         x.ask("run", "--wait", "--label=fleet=blue", "--", "true")

@@ -160,7 +160,8 @@ def check_inside(x, y):
     assert "is in another product" in x.shell(y.other, f"coppice logs {y.task}")
     assert "needs a credential" in x.shell(y.other, f"COPPICE_TASK_TOKEN= coppice cancel {y.task}")
     waiting = x.ask("run", f"--secret=KEY_{y.owner}", "--", "true", client=y.other).strip()
-    assert f"has the secret {y.other_product}/KEY_{y.owner}" in x.ask("explain", waiting, client=y.other)
+    eventually(lambda: f"has the secret {y.other_product}/KEY_{y.owner}" in x.ask("explain", waiting, client=y.other),
+               "the explanation")
     x.ask("cancel", waiting, client=y.other)
     assert x.ask("exec", y.task, "--", "printenv", "PASSWORD", client=y.owner) == "private-words\n"
     assert "private-words" not in x.ask("task", y.task) + x.http(y.owner, "GET", f"/v1/tasks/{y.task}")[1]
@@ -262,8 +263,8 @@ def check_revocation(x):
             while stream.read1():
                 assert time.monotonic() < deadline, f"{stream.url} stays open"
     eventually(lambda: x.http("task", "GET", "/v1/me")[0] == 401, "the end of the token", pause=0.2)
-    assert '"paused":true' in x.ask("trigger", "show", "vision/t", "--json")
-    assert json.loads(x.ask("service", "show", x.ann.service, "--json"))["stopped"]
+    eventually(lambda: '"paused":true' in x.ask("trigger", "show", "vision/t", "--json"), "a paused trigger")
+    eventually(lambda: json.loads(x.ask("service", "show", x.ann.service, "--json")).get("stopped"), "its stop")
 
 
 def main():

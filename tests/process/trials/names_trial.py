@@ -7,11 +7,12 @@
 import json
 
 import side_by_side
+from clocked_cluster import eventually
 from service_cluster import ServiceCluster
 
 FLOW = """flow = "etl/day"
 [trigger]
-cron = "0 1 * * *"
+cron = "0 1 4 3 *"
 zone = "Asia/Tokyo"
 [jobs.a]
 script = "echo $COPPICE_DATE >day"
@@ -42,7 +43,7 @@ def names(*place):
         assert "is unchanged" in x.ask("apply", "--diff", file)
         x.ask("trigger", "fire", "etl/day")
         x.says("b, piece 0 (bad.csv), on v, exit 1")
-        assert json.loads(x.ask("task", "--json", "etl/day"))["state"] == "FAILED"
+        eventually(lambda: json.loads(x.ask("task", "--json", "etl/day"))["state"] == "FAILED", "the run fails")
         assert "1 of 1 pieces failed" in x.ask("flow", "status", "etl/day")
 
         file.write_text(FLOW + "approve = true")

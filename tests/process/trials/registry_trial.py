@@ -88,7 +88,7 @@ def broken_download(*place):
         eventually(lambda: "the next try is in" in x.ask("task", "--json", task), "it waits", pause=0.2)
         assert json.loads(x.ask("task", "--json", task))["state"] == "RUNNING"
         (x.folder / "failure").unlink()
-        x.ask(*x.task[:-1], x.task[-1].replace("tool:1", "other@sha256:" + "0" * 64), "--timeout=15s", "--wait", "--",
+        x.ask(*x.task[:-1], x.task[-1].replace("tool:1", "other@sha256:" + "0" * 64), "--timeout=25s", "--wait", "--",
               "true")
 
 

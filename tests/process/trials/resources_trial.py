@@ -53,7 +53,7 @@ class Trial:
 
     def submit_gated(self, gate, *options):
         """Submits a task that prints its GPUs, and ends when the file *gate* exists."""
-        script = f"echo gpus=$CUDA_VISIBLE_DEVICES; until [ -e {self.folder / gate} ]; do sleep 0.05; done"
+        script = f"echo gpus=$CUDA_VISIBLE_DEVICES; until [ -e {self.folder / gate} ]; do sleep 0.2; done"
         return self.ask("run", *options, "--", "sh", "-c", script)
 
     def gpus_of(self, task):
@@ -74,7 +74,7 @@ class Trial:
 
 def check_limits(trial):
     """Memory counts once, for all processes, also for those that hide."""
-    shared = HOLD_MEMORY.format(mib=60, then="import os; os.fork(); os.fork(); time.sleep(0.7)")
+    shared = HOLD_MEMORY.format(mib=60, then="import os; os.fork(); os.fork(); time.sleep(3)")
     task = trial.python(shared, "--ram=128M", "--attempts=1")
     assert task["state"] == "SUCCEEDED" and 60 < int(task["attempts"][0]["peakMemoryBytes"]) / MIB < 100, task
     spawning = "import subprocess; end = time.time() + 1\nwhile time.time() < end: subprocess.run('true')"

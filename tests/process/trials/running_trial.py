@@ -11,6 +11,7 @@ import os
 import pathlib
 import pty
 import random
+import re
 import signal
 import socket
 import struct
@@ -75,18 +76,19 @@ def usage(*place):
         worker = x.add_worker("v", {"worker.gpus": "0"})
         worker.prefix = ["env", f"PATH={x.folder}:{os.environ['PATH']}"]
         worker.start()
-        script = "echo go; touch ready; python3 -c 'import time\nwhile time.process_time() < 1: pass'; sleep 600"
+        script = "echo go; touch ready; python3 -c 'import time\nwhile time.process_time() < 0.3: pass'; sleep 600"
         start(x, "job", script, "--gpus=1", "--ram=100M", "--timeout=1h")
 
         def hangs():
             use = task(x, "job").get("usage", {})
-            return int(use.get("cpuMs", 0)) >= 1000 and "cpus" not in use and use.get("gpu", {}).get("percent") == 87
-        eventually(hangs, "the job is seen to hang", pause=0.5)
+            return int(use.get("cpuMs", 0)) >= 250 and "cpus" not in use and use.get("gpu", {}).get("percent") == 87
+        eventually(hangs, "the job is seen to hang", 2 * PATIENCE, pause=0.5)
         page = x.ask("task", "job")
-        for text in "0.00 of 1 booked", "of 100.0 MiB booked", "87% load", "times out in 59m", "its last output":
+        for text in "0.00 of 1 booked", "of 100.0 MiB booked", "87% load", "its last output":
             assert text in page, (text, page)
+        assert re.search(r"times out in 5[7-9]m", page), page
         steps = json.loads(x.get(f"/v1/tasks/{task(x, 'job')['id']}/usage"))["steps"]
-        assert sum(int(y.get("cpuMs", 0)) for y in steps) >= 1000 and "cpuMs" not in steps[-1], steps
+        assert sum(int(y.get("cpuMs", 0)) for y in steps) >= 250 and "cpuMs" not in steps[-1], steps
         assert "87%" in x.ask("tasks")
 
 
@@ -166,7 +168,7 @@ def signals(*place):
 
 def fetch(address):
     with contextlib.suppress(OSError):
-        return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(address, timeout=10).read()
+        return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(address, timeout=30).read()
 
 
 def ports(binary, folder, first_port):

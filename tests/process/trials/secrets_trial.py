@@ -54,6 +54,7 @@ def check_tasks(cluster):
         cluster.ask("apply", "-", text=text)
     run = cluster.ask("flow", "start", "--wait", "p/f").split()[0]
     assert json.loads(cluster.ask("task", f"{run}/only", "--json"))["resultLost"] == "it contains a secret"
+    eventually(lambda: "a private one-node cluster" in cluster.nodes["w"].log(), "the node knows the trigger")
     cluster.ask("trigger", "fire", "p/own")
     eventually(lambda: cluster.run("logs", "p/own").stdout == f"nobody {MASK}\n", "the node's own run")
     cluster.ask("service", "apply", "--wait", "-", text=SERVICE)
@@ -63,7 +64,7 @@ def check_tasks(cluster):
 def check_new_secret(cluster):
     """A task waits for a secret that no node has."""
     task = cluster.ask("run", "--secret=LATER", "--", "sh", "-c", 'test "$LATER" = here').strip()
-    assert "no connected worker has the secret LATER" in cluster.ask("explain", task)
+    eventually(lambda: "no connected worker has the secret LATER" in cluster.ask("explain", task), "the explanation")
     (cluster.folder / "secrets/LATER").write_text("here")
     eventually(lambda: "new secret LATER" in cluster.ask("status"), "the hint")
     (cluster.folder / "secrets/PASSWORD").write_text("changed")

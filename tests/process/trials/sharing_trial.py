@@ -24,8 +24,8 @@ NAP = "exec 9<>$0/silence; nap() { read -rt $1 -u 9; true; }; "
 SPAN = NAP + "echo $EPOCHREALTIME $2 >>$0/$1; nap $2"
 # A script that logs a heartbeat every 0.1 seconds.
 BEATS = NAP + "for ((i = 0; i <= $1; ++i)); do echo $$ $EPOCHREALTIME >>$0/beats; ((i == $1)) || nap 0.1; done"
-# A script that counts steps, and resumes from the file n.
-STEPS = NAP + """trap stop=1 TERM; n=$(cat n || echo 0)
+# A script that counts steps, and resumes from the file n. It starts no process, because SIGTERM would kill that.
+STEPS = NAP + """trap stop=1 TERM; n=0; [[ ! -e n ]] || read -r n <n
 until [[ $stop || -e $0/enough ]]; do echo $((++n)) >>$0/steps-{{piece}}; nap 0.2; done; echo $n >n"""
 
 
@@ -107,9 +107,10 @@ def preemption():
     with managers("x", 2) as trial:
         start(trial, 1, 4)
         sweep = submit_pieces(trial, "sweep", 0, 4, STEPS, options=["--preemptible", "--resume=n", "--attempts=1"])
+        eventually(lambda: len(list(trial.folder.glob("steps-*"))) == 4, "a step of each piece")
         waits = []
         for shard, size in (0, 1), (1, 2):
-            eventually(lambda: slots_by_product(trial)["sweep"] == 4, "a full cluster", pause=0.2)
+            eventually(lambda: slots_by_product(trial).get("sweep") == 4, "a full cluster", pause=0.2)
             began = time.time()
             trial.await_success(submit_pieces(trial, f"new{shard}", shard, 1, "true", options=[f"--cpus={size}"]))
             waits.append(time.time() - began)
@@ -127,7 +128,7 @@ def preemption():
 
 def usage():
     """Checks that the recorded usage matches the time that tasks ran, although nodes are killed."""
-    seconds = 30 if FULL else 3
+    seconds = 30 if FULL else 8
     with managers("abc", 1) as trial:
         start(trial, 2, 2)
         job = submit_pieces(trial, "work", 0, 8, BEATS, 10 * seconds, options=["--attempts=9"])
@@ -142,7 +143,7 @@ def usage():
             beats.setdefault(line.split()[0], []).append(float(line.split()[1]))
         ran = sum(x[-1] - x[0] for x in beats.values())
         lost = sum(x[-1] - x[0] for x in beats.values() if len(x) <= 10 * seconds)
-        [row] = trial.rows("usage")
+        [row] = trial.rows("usage", "--patience=30s")
         booked, wasted = (3600 * row.get(key, 0) for key in ("slotHours", "lostSlotHours"))
         assert abs(booked / ran - 1) <= (0.02 if FULL else 0.5), (booked, ran)
         return f"{booked:.1f} s, {wasted:.1f} s of them lost; by the ledgers {ran:.1f} s and {lost:.1f} s"

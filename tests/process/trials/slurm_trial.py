@@ -11,10 +11,10 @@ import side_by_side
 from clocked_cluster import eventually
 from slurm_cluster import SlurmCluster
 
-COUNT = """
-n=$(cat state 2>/dev/null || echo 0)
-trap 'echo $n >state; echo warned >>"$LEDGER"' USR1
-while [ $n -lt 30 ]; do sleep 0.1; n=$((n + 1)); done
+SAVE_WHEN_WARNED = """
+[ ! -e state ] || exec grep -q saved state
+trap 'echo saved >state; echo warned >>"$LEDGER"' USR1
+sleep 999 & while :; do wait; done
 """
 
 
@@ -62,9 +62,9 @@ def a_last_try_does_not_wait_for_an_excluded_node(binary, folder, port):
 
 def a_task_saves_and_continues_at_its_attempt_timeout(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
-        options = "--attempt-timeout=2s", "--warn-signal=USR1", "--warn-before=1s", "--attempts=1"
+        options = "--attempt-timeout=12s", "--warn-signal=USR1", "--warn-before=6s", "--attempts=1"
         name = x.ask("run", *options, "--resume=state", f"--env=LEDGER={x.work}/ledger", "--", "sh", "-c",
-                     COUNT).strip()
+                     SAVE_WHEN_WARNED).strip()
         x.ask("watch", name)
         assert x.task(name)["attempt"] > 1 and (x.work / "ledger").read_text().startswith("warned")
         assert x.run("run", "-f", "--attempt-timeout=200ms", "--attempts=1", "--", "sleep", "99").returncode == 124
@@ -103,7 +103,7 @@ def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
         assert "#SBATCH" in x.run("run", "--paused", "--script", x.work / "job.sh").stderr
         assert x.shell("squeue -h -o %i") == job
         x.shell("srun -J brief sh -c 'touch runs; sleep 99' & until [ -e runs ]; do sleep 0.1; done; kill $!; wait")
-        assert x.task("brief")["state"] == "CANCELLED"
+        eventually(lambda: x.task("brief")["state"] == "CANCELLED", "the job of srun is cancelled")
         x.first.kill()
         for command in "squeue", "sacct -j 1", "sinfo", f"scancel {job}", "sbatch job.sh":
             done = x.shell(command, check=False)

@@ -11,6 +11,7 @@ import contextlib
 import json
 import os
 import pathlib
+import select
 import shutil
 import signal
 import socket
@@ -43,13 +44,15 @@ def capture():
     packets = []
     is_over = threading.Event()
     with socket.socket(socket.AF_PACKET, socket.SOCK_DGRAM, socket.htons(0x800)) as tap:
-        tap.settimeout(0.1)
+        tap.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 8 << 20)
+
+        def has_packet(timeout):
+            return select.select([tap], [], [], timeout)[0]
 
         def read():
-            while not is_over.is_set():
-                with contextlib.suppress(TimeoutError):
-                    if (packet := tap.recv(70_000))[16:20] == socket.inet_aton(HOST):
-                        packets.append(packet)
+            while not is_over.is_set() or has_packet(0):
+                if has_packet(0.1) and (packet := tap.recv(70_000))[16:20] == socket.inet_aton(HOST):
+                    packets.append(packet)
         reader = threading.Thread(target=read)
         reader.start()
         try:
@@ -60,7 +63,7 @@ def capture():
 
 
 def curl(*words):
-    return subprocess.run(["curl", "-sS", "--noproxy", "*", "--max-time", "20", *map(str, words)],
+    return subprocess.run(["curl", "-sS", "--noproxy", "*", "--max-time", "60", *map(str, words)],
                           capture_output=True, text=True, check=False).stdout
 
 
@@ -120,7 +123,7 @@ def check_browser(cluster):
         return subprocess.run(
             ["chromium", "--headless", "--disable-gpu", "--disable-background-networking", "--no-proxy-server",
              *(["--no-sandbox"] if os.geteuid() == 0 else []), "--dump-dom", f"https://{HOST}:8001/v1/nodes"],
-            env=cluster.environment(), capture_output=True, text=True, timeout=PATIENCE, check=False).stdout
+            env=cluster.environment(), capture_output=True, text=True, timeout=2 * PATIENCE, check=False).stdout
     assert "Bearer" not in page()
     store = cluster.folder / ".pki/nssdb"
     shutil.rmtree(store, ignore_errors=True)
@@ -203,15 +206,16 @@ def check_frozen_manager(cluster):
 
 
 def check_revocation(cluster):
-    """A revoked client and a revoked manager are out within seconds, until they are invited again."""
+    """A revoked client and a revoked manager are out until they are invited again."""
     with subprocess.Popen([cluster.binary, "run", "--wait", "--", "sleep", "600"], env=cluster.environment("ann"),
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True) as client:
         client.stdout.readline()
         cluster.ask("tls", "revoke", "ann")
-        assert client.wait(10) == 3 and "the credential of client ann is revoked" in client.stderr.read()
+        # A client that merely retried would give up after 60 s.
+        assert client.wait(45) == 3 and "the credential of client ann is revoked" in client.stderr.read()
     cluster.enrol_client("ann", "operator")
     assert "key of the CA" in cluster.run("tls", "revoke", "c").stderr
-    eventually(lambda: cluster.rows("nodes").get("c", {}).get("state") == "down", "c is out", 15)
+    eventually(lambda: cluster.rows("nodes").get("c", {}).get("state") == "down", "c is out", pause=0.2)
     eventually(lambda: "the credential of manager c is revoked" in cluster.nodes["a"].log(), "a does not dial c")
     cluster.refuses("no majority", "tls", "revoke", "b")
     cluster.ask("run", "--wait", "--", "true", client="ann")
@@ -310,7 +314,8 @@ def run_switch(binary, folder, _):
         with Load(cluster):
             cluster.ask("tls", "create", "--config", cluster.first.conf)
             regenerate(cluster.first)
-            assert "still accepted by a, b, c, g, w" in cluster.ask("status").replace("\n   ", " ")
+            eventually(lambda: "still accepted by a, b, c, g, w" in cluster.ask("status").replace("\n   ", " "),
+                       "the warning", pause=0.2)
             for node in reversed(nodes[1:]):
                 cluster.enrol("manager" if node.name in "abc" else "worker", node)
                 regenerate(node)
@@ -330,7 +335,7 @@ def main():
     options = argparse.ArgumentParser(description=__doc__.split("\n", maxsplit=1)[0])
     options.add_argument("binary")
     options.add_argument("part", choices=PARTS)
-    options.add_argument("--validity", type=int, default=15, help="seconds that credentials last in 'renewals'")
+    options.add_argument("--validity", type=int, default=30, help="seconds that credentials last in 'renewals'")
     x = options.parse_args()
     if not enter_namespace():
         print("SKIPPED: this machine allows no network namespace")

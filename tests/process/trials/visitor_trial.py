@@ -127,6 +127,7 @@ class Trial:
     def run(self):
         self.site.start(f"{COMMAND}max_body = {self.megabytes}MiB",
                         f"[service.inner]\n{COMMAND}host = inner.localhost\nmax_body = 32MiB\n")
+        eventually(lambda: self.status(self.site.api, "/", INNER) == 200, "an answer of inner")
         self.check_ports()
         self.check_uploads()
         self.check_tokens()
