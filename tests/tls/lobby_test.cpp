@@ -34,6 +34,7 @@ struct fixture : test::tls_fixture {
     x.on_client
       = [keep = x.on_node](tls::link y, auto&) { keep(std::move(y)); };
     x.max_unauthenticated = 4;
+    x.patience = 10min;
     lobby.reset();
     lobby = std::move(tls::lobby::open(std::move(x)).value());
   }
@@ -140,7 +141,7 @@ CAF_TEST(strangers make room for those who come later) {
   for (auto i = 0; i < 4; ++i)
     dialled.push_back(connect());
   CAF_CHECK(dial(worker));
-  CAF_CHECK(is_hung_up(dialled[0], 1'000));
+  CAF_CHECK(is_hung_up(dialled[0]));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

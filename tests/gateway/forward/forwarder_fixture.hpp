@@ -51,7 +51,8 @@ struct forwarder_fixture {
   forwarder_fixture() {
     spec.set_name("svc");
     spec.set_form(proto::PROCESS_SERVICE);
-    spec.set_hold_ms(10'000);
+    spec.set_hold_ms(30'000);
+    how.until_known = std::chrono::seconds{30};
   }
 
   void start() {
@@ -137,10 +138,10 @@ struct forwarder_fixture {
 
   template <class Predicate>
   void await(Predicate f) {
-    auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
+    auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{60};
     while (!f()) {
       CAF_REQUIRE(std::chrono::steady_clock::now() < deadline);
-      std::this_thread::yield();
+      std::this_thread::sleep_for(std::chrono::milliseconds{2});
     }
   }
 

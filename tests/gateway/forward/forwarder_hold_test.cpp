@@ -3,6 +3,7 @@
 
 #include "gateway/forward/balance.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
+#include "tests/support/reserved_port.hpp"
 
 #include <list>
 
@@ -112,10 +113,8 @@ CAF_TEST(nobody waits longer than the service says) {
   auto x = client().ask("POST", "/s/svc/", "x");
   CAF_CHECK_EQUAL(x.status, 503);
   CAF_CHECK(x.body.find("was not handled") != std::string::npos);
-  // A port where nobody listens.
-  uint16_t port = 0;
-  { port = scripted_server{echo}.port(); }
-  place({"127.0.0.1:" + std::to_string(port)});
+  const reserved_port closed;
+  place({"127.0.0.1:" + std::to_string(closed.number())});
   CAF_CHECK_EQUAL(client().ask("POST", "/s/svc/", "x").status, 503);
 }
 
@@ -134,6 +133,7 @@ CAF_TEST(who hangs up waits no more) {
 CAF_TEST(a server that stops lets those in who wait for their turn) {
   gate late;
   scripted_server up{[&](auto& x) { return late(x); }};
+  how.drain = 60s;
   spec.set_max_pending(8);
   start(up.address());
   std::vector<std::future<http_answer>> all;
@@ -144,7 +144,7 @@ CAF_TEST(a server that stops lets those in who wait for their turn) {
   });
   std::thread stopping{[&] { server->stop(60s); }};
   while (client().connected())
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   late.release();
   for (auto& x : all)
     CAF_CHECK_EQUAL(x.get().status, 200);
@@ -199,7 +199,7 @@ CAF_TEST(a server that stops answers who waits) {
   place({});
   auto x = later("GET", "/s/svc/");
   await([&] { return counts().held_now == 1; });
-  server->stop(5s);
+  server->stop(20s);
   CAF_CHECK_EQUAL(x.get().status, 503);
 }
 

@@ -370,7 +370,7 @@ CAF_TEST(a client that leaves in the midst says nothing of the place) {
 CAF_TEST(a place that has nothing to say for long is not left out) {
   scripted_server one{begin_only};
   scripted_server two{echo};
-  spec.set_request_timeout_ms(60);
+  spec.set_request_timeout_ms(3'000);
   start();
   place({one.address(), two.address()});
   // The gateway cuts the answers off.

@@ -110,7 +110,7 @@ CAF_TEST(a disk that fails is told of and asked again to erase) {
   auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{30};
   while (!disk->rows().requests.empty()
          && std::chrono::steady_clock::now() < deadline)
-    std::this_thread::yield();
+    std::this_thread::sleep_for(std::chrono::milliseconds{2});
   CAF_CHECK(disk->rows().requests.empty());
 }
 

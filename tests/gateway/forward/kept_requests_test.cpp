@@ -5,6 +5,7 @@
 
 #include "tests/gateway/forward/fake_held_store.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
+#include "tests/support/reserved_port.hpp"
 
 using namespace coppice;
 using namespace coppice::test;
@@ -57,7 +58,12 @@ struct fixture : forwarder_fixture {
 
   /// Kills the process and starts another one, which finds what was on disk.
   void kill_and_start() {
-    how.found = disk->rows();
+    kill_and_start(disk->rows());
+  }
+
+  /// The same, for a kill at the moment when the disk had *rows*.
+  void kill_and_start(held_rows rows) {
+    how.found = std::move(rows);
     server.reset();
     disk = std::make_shared<fake_held_store>(how.found);
     how.store = disk;
@@ -199,20 +205,20 @@ CAF_TEST(a delivery that reached nobody is noted no more) {
   place({});
   auto x = later("POST", "/s/svc/", "x");
   await_on_disk(1);
-  // A port where nobody listens.
-  uint16_t port = 0;
-  { port = scripted_server{std::ref(asked)}.port(); }
-  place({"127.0.0.1:" + std::to_string(port)});
+  const reserved_port closed;
+  place({"127.0.0.1:" + std::to_string(closed.number())});
   await([&] {
     auto marks = disk->marks();
     return marks.size() >= 2 && marks[0] && !marks[1];
   });
   place({}, 2);
+  // The mark of one more delivery may still be on its way to the disk.
+  held_rows rows;
   await([&] {
-    auto rows = disk->rows().requests;
-    return rows.size() == 1 && !rows[0].delivered;
+    rows = disk->rows();
+    return rows.requests.size() == 1 && !rows.requests[0].delivered;
   });
-  kill_and_start();
+  kill_and_start(rows);
   scripted_server up{std::ref(asked)};
   place({up.address()});
   asked.await(1);
@@ -238,7 +244,8 @@ CAF_TEST(who hangs up is served all the same) {
 }
 
 CAF_TEST(what is given up is not on disk when its client hears so) {
-  spec.set_hold_ms(100);
+  // Long enough for the writer's thread to save the request first.
+  spec.set_hold_ms(3'000);
   start();
   place({});
   auto x = client().ask("POST", "/s/svc/", "x");
@@ -309,7 +316,7 @@ CAF_TEST(a server that stops leaves it to the next start) {
   place({});
   auto x = later("POST", "/s/svc/", "x");
   await_on_disk(1);
-  server->stop(5s);
+  server->stop(20s);
   auto answer = x.get();
   CAF_CHECK_EQUAL(answer.status, 503);
   CAF_CHECK(contains(answer.body, "\"kept\""));

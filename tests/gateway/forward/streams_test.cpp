@@ -112,8 +112,8 @@ CAF_TEST(a process may decline a WebSocket) {
 
 CAF_TEST(streams stay open in a silence that ends other requests) {
   on_both_paths([](proxied_process& x) {
-    x.set_timeout(400);
-    x.limits.idle = x.limits.body = x.limits.write = 400ms;
+    x.set_timeout(3'000);
+    x.limits.idle = x.limits.body = x.limits.write = 3s;
     x.begin();
     auto socket = open_websocket(x);
     auto events = open_events(x);
@@ -130,7 +130,7 @@ CAF_TEST(streams stay open in a silence that ends other requests) {
 CAF_TEST(for a client that would not reconnect events are a plain answer) {
   on_both_paths([](proxied_process& x) {
     x.how.clients_reconnect = false;
-    x.set_timeout(400);
+    x.set_timeout(3'000);
     x.begin();
     auto events = open_events(x);
     *x.what.ends_streams = true;

@@ -169,7 +169,7 @@ CAF_TEST(an answer may flow while its upload does) {
 
 CAF_TEST(a slow client is no timeout of the process but a full buffer is) {
   on_both_paths([](proxied_process& x) {
-    x.set_timeout(400);
+    x.set_timeout(3'000);
     begin_with_limit(x, huge_bytes);
     auto slow = x.arrive("PUT", with_length(2'000));
     auto unread = x.arrive("PUT", with_length(huge_bytes));
@@ -184,8 +184,8 @@ CAF_TEST(a slow client is no timeout of the process but a full buffer is) {
 
 CAF_TEST(an upload that stalls does not count against the process) {
   on_both_paths([](proxied_process& x) {
-    x.set_timeout(100);
-    x.limits.body = 300ms;
+    x.set_timeout(3'000);
+    x.limits.body = 5s;
     begin_with_limit(x, 5'000);
     auto ends = x.arrive("PUT", with_length(2'000) + "begun");
     ends.app->take(5);

@@ -5,6 +5,7 @@
 
 #include "gateway/http/server.hpp"
 #include "tests/gateway/forward/forwarder_fixture.hpp"
+#include "tests/support/reserved_port.hpp"
 
 using namespace coppice;
 using namespace coppice::test;
@@ -157,11 +158,10 @@ CAF_TEST(a request waits until its service is where the gateway thinks) {
 }
 
 CAF_TEST(a process that does not listen yet gets the request later) {
-  uint16_t port = 0;
-  { port = scripted_server{echo}.port(); }
+  const reserved_port closed;
   local_service what;
   what.epoch = 1;
-  what.port = port;
+  what.port = closed.number();
   services->put(who, what);
   start(address());
   auto x = later("POST", "/s/svc/", "x");

@@ -86,7 +86,7 @@ struct server_fixture {
 
   void await_kept(size_t n) {
     while (kept_count < n)
-      std::this_thread::yield();
+      std::this_thread::sleep_for(std::chrono::milliseconds{2});
   }
 
   http_socket client() {

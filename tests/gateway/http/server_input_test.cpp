@@ -114,7 +114,7 @@ CAF_TEST(a refused client cannot send for ever) {
   c.send(put(size_t{1} << 50));
   std::string part(1'000, 'b');
   while (c.send(part))
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   CAF_CHECK(client().ask("GET", "/a").status == 200);
 }
 

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "tests/gateway/http/server_fixture.hpp"
 
@@ -16,18 +17,25 @@ unique_fd listen_anywhere() {
   return x;
 }
 
+/// Returns whether a thread of this process is blocked.
+bool is_blocked(pid_t thread) {
+  auto stat = read_file("/proc/self/task/" + std::to_string(thread) + "/stat");
+  return stat && stat.value().find(") S ") != std::string::npos;
+}
+
 struct fixture : server_fixture {
   void stop_while_one_connects(bool is_last) {
     auto busy = client();
     busy.send("GET /block HTTP/1.1\r\nHost: x\r\n\r\n");
     await_kept(1);
-    std::atomic<bool> begins = false;
+    std::atomic<pid_t> stopper = 0;
     std::thread stopping{[&] {
-      begins = true;
+      stopper = ::gettid();
       server->stop(60s, is_last);
     }};
-    while (!begins)
-      std::this_thread::yield();
+    // `stop` blocks only after it has posted its order to the server.
+    while (!is_blocked(stopper))
+      std::this_thread::sleep_for(2ms);
     // The server sees the new client and the order to stop at the same time.
     auto fresh = client();
     fresh.send(get);
@@ -73,10 +81,10 @@ CAF_TEST(who is about to ask when the server stops is answered once more) {
   CAF_CHECK_EQUAL(old.ask("GET", "/").status, 200);
   // The server knows both before it stops, since it serves clients in turn.
   while (server->counts().connections < 2)
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   std::thread stopping{[&] { server->stop(60s); }};
   while (client().connected())
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   for (auto* x : {&old, &fresh}) {
     auto answer = x->ask("GET", "/a");
     CAF_CHECK_EQUAL(answer.body, "GET /a ");
@@ -133,7 +141,7 @@ CAF_TEST(a server that pauses finishes what it has and lets others wait) {
   CAF_CHECK_EQUAL(x.headers["connection"], "close");
   busy.stop_sending();
   while (!server->is_quiet())
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   auto accepted = server->counts().accepted;
   auto waiting = client();
   CAF_CHECK(waiting.send(get));
@@ -165,7 +173,7 @@ CAF_TEST(a server that stops lets a body that comes in parts end) {
   await_kept(2);
   std::thread stopping{[&] { server->stop(60s); }};
   while (client().connected())
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   kept[1]->open({200, "text/plain", {}, {}});
   for (auto& x : kept) {
     x->send("x", nullptr);

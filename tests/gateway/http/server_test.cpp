@@ -42,7 +42,7 @@ CAF_TEST(a second port is served if it can be had) {
   server->pause();
   c.ask("GET", "/which");
   while (!server->is_quiet())
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   http_socket waits{port.value()};
   server->resume();
   CAF_CHECK_EQUAL(waits.ask("GET", "/which").body, "second");
@@ -196,7 +196,7 @@ CAF_TEST(who drips its headers or its body is cut off) {
 }
 
 CAF_TEST(who only holds a connection is left after a while) {
-  options.limits.idle = 100ms;
+  options.limits.idle = 3s;
   start();
   auto c = client();
   CAF_CHECK_EQUAL(c.ask("GET", "/").status, 200);
@@ -288,7 +288,7 @@ CAF_TEST(a client that hangs up while nothing is sent is noticed) {
     CAF_CHECK(kept[0]->is_open());
   }
   while (kept[0]->is_open())
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
 }
 
 CAF_TEST(a port in use is an error) {

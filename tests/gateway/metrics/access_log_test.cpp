@@ -51,7 +51,7 @@ template <class F>
 bool becomes_true(F condition) {
   auto deadline = std::chrono::steady_clock::now() + 30s;
   while (!condition() && std::chrono::steady_clock::now() < deadline)
-    std::this_thread::yield();
+    std::this_thread::sleep_for(2ms);
   return condition();
 }
 
