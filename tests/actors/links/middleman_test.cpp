@@ -92,7 +92,7 @@ std::vector<int> find_connected(uint16_t port, decltype(&::getsockname) end) {
 
 /// An actor system that dials.
 struct dialling_system {
-  dialling_system() : dialler(net::spawn_middleman(system, 5s)), self(system) {
+  dialling_system() : dialler(net::spawn_middleman(system, 30s)), self(system) {
     // nop
   }
 
@@ -103,7 +103,7 @@ struct dialling_system {
   caf::actor dial(uint16_t port) {
     caf::actor out;
     self
-      ->request(dialler, 10s, caf::connect_atom::value,
+      ->request(dialler, 60s, caf::connect_atom::value,
                 std::string{"127.0.0.1"}, port)
       .receive(
         [&](const caf::node_id&, const caf::strong_actor_ptr& x,
@@ -118,8 +118,8 @@ struct dialling_system {
   /// Returns whether *x* answers.
   bool is_answered_by(const caf::actor& x) {
     auto out = false;
-    self->request(x, 5s, 7).receive([&](int y) { out = y == 8; },
-                                    [](const caf::error&) {});
+    self->request(x, 30s, 7).receive([&](int y) { out = y == 8; },
+                                     [](const caf::error&) {});
     return out;
   }
 

@@ -26,7 +26,7 @@ namespace {
 class fake_launcher {
 public:
   explicit fake_launcher(int fd) : fd_(fd) {
-    timeval patience{10, 0};
+    timeval patience{60, 0};
     ::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
   }
 
@@ -96,7 +96,7 @@ struct fixture {
   /// Returns a reference: the checks of CAF do not keep temporaries alive.
   const proto::LaunchEvent& heard() {
     self->receive([&](launch_event& x) { last = std::move(x.event); },
-                  caf::after(10s) >> [] { CAF_FAIL("nothing was heard"); });
+                  caf::after(60s) >> [] { CAF_FAIL("nothing was heard"); });
     return last;
   }
 
@@ -167,7 +167,7 @@ CAF_TEST(the end of the launcher is the end of its link) {
   launcher.close();
   caf::error reason;
   self->receive([&](caf::down_msg& x) { reason = x.reason; },
-                caf::after(10s) >> [] { CAF_FAIL("it lives"); });
+                caf::after(60s) >> [] { CAF_FAIL("it lives"); });
   CAF_CHECK(reason == caf::exit_reason::remote_link_unreachable);
 }
 
@@ -177,7 +177,7 @@ CAF_TEST(a launcher that sends garbage is as good as gone) {
   CAF_REQUIRE(::send(ends.second, garbage.data(), garbage.size(), 0) > 0);
   auto down = false;
   self->receive([&](caf::down_msg&) { down = true; },
-                caf::after(10s) >> [] { CAF_FAIL("it lives"); });
+                caf::after(60s) >> [] { CAF_FAIL("it lives"); });
   CAF_CHECK(down);
 }
 

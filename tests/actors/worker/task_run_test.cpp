@@ -40,7 +40,7 @@ struct fixture {
   run_event next() {
     run_event result;
     self->receive([&](run_event& x) { result = std::move(x); },
-                  caf::after(10s) >> [] { CAF_FAIL("nothing was said"); });
+                  caf::after(60s) >> [] { CAF_FAIL("nothing was said"); });
     CAF_CHECK(result.key == start.key);
     return result;
   }

@@ -6,6 +6,7 @@
 #include "apps/commands/commands.hpp"
 #include "apps/commands/task/bulk_submit.hpp"
 #include "tests/apps/fake_node.hpp"
+#include "tests/support/reserved_port.hpp"
 
 #include <caf/test/dsl.hpp>
 
@@ -178,7 +179,6 @@ private:
 struct client_commands_fixture {
   client_commands_fixture() {
     start();
-    port = node->port();
   }
 
   void start() {
@@ -219,7 +219,8 @@ struct client_commands_fixture {
 
   fake_store store;
   std::chrono::milliseconds persistence{60'000};
-  uint16_t port = 0;
+  reserved_port reserved;
+  uint16_t port = reserved.number();
   std::unique_ptr<fake_node> node;
   std::ostringstream out;
   std::ostringstream err;

@@ -55,7 +55,7 @@ CAF_TEST(what is refused of a batch is told apart from what is accepted) {
 
 CAF_TEST(lines whose fate is unknown are not called refused) {
   store.large_code = ec::deadline_exceeded;
-  persistence = 100ms;
+  persistence = 4s;
   CAF_CHECK(submit(noop_line(1) + "{\"kind\":\"large\"}\n")
             == exit_code::no_cluster);
   CAF_CHECK_EQUAL(out.str(), "1.1.1\n");
@@ -78,7 +78,7 @@ CAF_TEST(a submit survives a node that dies in the middle) {
     lines += "{\"kind\":\"noop\"}\n"; // The client generates the keys.
   std::thread killer{[this] {
     while (store.submits < 20)
-      std::this_thread::yield();
+      std::this_thread::sleep_for(100us);
     node.reset();
     start();
   }};

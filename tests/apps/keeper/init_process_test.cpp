@@ -29,6 +29,7 @@ struct fixture {
   /// Runs *inner* beside another child, as after `sidecar & exec`.
   std::unique_ptr<test::child_process>
   beside_others(const std::function<int()>& inner) {
+    unlink(file("sidecar").c_str());
     return std::make_unique<test::child_process>([this, inner] {
       if (fork() == 0) {
         std::ofstream{file("sidecar")} << getpid() << std::endl;

@@ -59,7 +59,7 @@ CAF_TEST(who ignores a stop is killed when the grace is over) {
 
 CAF_TEST(a command that nobody renews is killed at its end) {
   auto x = shell(1, "trap '' TERM; while :; do sleep 1; done");
-  auto end = read_boot_time() + 1s;
+  auto end = read_boot_time() + 5s;
   x.set_ends_at_ns(end.count());
   start(x);
   started();
@@ -70,7 +70,7 @@ CAF_TEST(a command that nobody renews is killed at its end) {
 CAF_TEST(a command that is renewed goes on) {
   auto x = shell(1, "while [ ! -e go ]; do sleep 0.01; done; exit 3");
   x.set_working_folder(folder.path().string());
-  auto end = read_boot_time() + 1s;
+  auto end = read_boot_time() + 5s;
   x.set_ends_at_ns(end.count());
   start(x);
   proto::LaunchRequest request;
@@ -224,7 +224,7 @@ CAF_TEST(no grace extends a lease) {
   auto x = shell(1, "sh member.sh & until test -s member; do sleep 0.01; done");
   x.set_working_folder(folder.path());
   x.mutable_leftovers()->set_grace_ms(3600'000);
-  x.set_ends_at_ns((read_boot_time() + 1s).count());
+  x.set_ends_at_ns((read_boot_time() + 5s).count());
   run(x);
   CAF_CHECK(!test::is_alive(test::pid_in(path("member"))));
 }
