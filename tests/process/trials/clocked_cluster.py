@@ -24,6 +24,7 @@ import uuid
 import timeouts
 
 PATIENCE = 60
+MAX_POLL_DELAY = 0.7
 SKIPPED = 77
 REGENERATED = "exit code 75" # How a node ends when it is regenerated.
 PR_SET_PDEATHSIG = 1
@@ -65,6 +66,7 @@ def free_ports():
             break
         except BlockingIOError:
             lock.close()
+            time.sleep(0.01)
     for port in range(first, first + 1_000):
         with socket.socket() as probe:
             probe.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
@@ -77,10 +79,13 @@ def free_ports():
 
 
 def poll(condition, patience, pause=0.02):
-    """Returns the first true result of *condition*, or the last false one after *patience* seconds."""
-    deadline = time.monotonic() + patience
-    while not (answer := condition()) and time.monotonic() <= deadline:
-        time.sleep(pause)
+    """Returns the first true result of *condition*, or the last false one after *patience* seconds.
+
+    The delay between two polls starts at *pause* and grows with the wait, because many conditions start a process.
+    """
+    began = time.monotonic()
+    while not (answer := condition()) and (waited := time.monotonic() - began) <= patience:
+        time.sleep(max(pause, min(waited / 4, MAX_POLL_DELAY)))
     return answer
 
 
@@ -171,18 +176,19 @@ class Node:
 class Cluster:
     """Three managers, and workers."""
 
-    def __init__(self, binary, folder, workers=2):
+    def __init__(self, binary, folder, workers=2, settings=None):
         self.binary = binary
         ports = free_ports()
         names = ["a", "b", "c", *(f"worker-{i + 1}" for i in range(workers))]
         places = {name: next(ports) for name in names}
         managers = {name: f"127.0.0.1:{places[name]}" for name in "abc"}
         common = {"keepalive.interval": "300ms"}
-        as_manager = {**common, "node.roles": "manager", "raft.election_timeout": "300ms",
+        as_manager = {**common, "node.roles": "manager", "raft.election_timeout": "1s", "raft.heartbeat": "200ms",
                       "cluster.managers": ",".join(f"{name}={at}" for name, at in managers.items())}
         as_worker = {**common, "node.roles": "worker", "worker.slots": 16,
                      "worker.managers": ",".join(managers.values())}
-        self.nodes = [Node(binary, folder, name, port, as_manager if name in managers else as_worker)
+        self.nodes = [Node(binary, folder, name, port,
+                           (as_manager if name in managers else as_worker) | (settings or {}))
                       for name, port in places.items()]
         self.managers = self.nodes[:3]
         self.workers = self.nodes[3:]
@@ -205,8 +211,8 @@ class Cluster:
     def ask(self, *words):
         """Returns what a command prints."""
         asked = next(x for x in self.managers if x.keeper)
-        done = subprocess.run([self.binary, *words, "--connect", asked.address], capture_output=True, text=True,
-                              timeout=2 * PATIENCE, check=False)
+        done = subprocess.run([self.binary, *words, "--connect", asked.address, f"--patience={PATIENCE}s"],
+                              capture_output=True, text=True, timeout=2 * PATIENCE, check=False)
         if done.returncode != 0:
             raise RuntimeError(f"coppice {' '.join(words[:4])}: {done.stderr.strip()}")
         return done.stdout

@@ -26,6 +26,7 @@ import time
 import clocked_cluster
 import switched_cluster
 from clocked_cluster import eventually
+from seeds import first_seed
 
 PARTS = ["full", "impatient", "spare", "deaths", "untidy"]
 SLOTS = 4
@@ -74,11 +75,12 @@ class Part:
                                                 4 if name == "spare" else 3, settings)
         self.steps = args.seconds // 4 if name == "deaths" else args.seconds
         self.ids = []
+        self.first_submitted_at = None
         self.cuts = []
         self.faults = collections.Counter()
 
     def ask(self, *words):
-        return self.cluster.ask(*words, "--patience=60s")
+        return self.cluster.ask(*words)
 
     def tasks(self):
         return [json.loads(line) for line in self.ask("task", "--json", *self.ids).splitlines()]
@@ -99,6 +101,7 @@ class Part:
         self.await_nodes()
         script = self.folder / "command"
         script.write_text(COMMAND)
+        self.first_submitted_at = time.monotonic()
         for i in range(3 * SLOTS):
             self.ids.append(self.ask("run", "--attempts=100", "--max-backoff=1s", f"--script={script}",
                                      f"--env=LEDGERS={self.folder}/ledgers", f"--env=STEPS={self.steps}",
@@ -120,7 +123,7 @@ class Part:
 
     def inject_faults(self):
         """Injects faults until just before the first command ends, because a free slot would cause give-ups."""
-        end = time.monotonic() + 0.85 * self.steps - 5
+        end = self.first_submitted_at + 0.85 * self.steps - 5
         min_cut, max_cut = self.args.cuts
         kinds = ["cuts of a worker", "kills of a leader", "cuts of all managers", "regenerations"]
         for number, kind in enumerate(itertools.cycle(kinds)):
@@ -258,7 +261,7 @@ if __name__ == "__main__":
     parser.add_argument("--seconds", type=int, default=360, help="how long a command works")
     parser.add_argument("--cuts", type=int, nargs=2, default=[15, 120], help="the shortest and the longest, in seconds")
     parser.add_argument("--lease", type=int, default=10)
-    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seed", type=int, default=first_seed())
     arguments = parser.parse_args()
     switched_cluster.enter_own_network()
     sys.exit(clocked_cluster.try_out(run, arguments, "coppice-goodput-"))
