@@ -13,10 +13,11 @@ import datetime
 import random
 import subprocess
 import sys
-import time
 import zoneinfo
 
 import croniter
+
+from seeds import first_seed
 
 # Lord Howe changes clocks by half an hour. Santiago, Havana and Beirut do so at midnight, and Casablanca by the moon.
 ZONES = ["Europe/Berlin", "America/New_York", "America/Havana", "America/Santiago", "Asia/Beirut",
@@ -209,7 +210,7 @@ def main():
     options.add_argument("probe")
     options.add_argument("--expressions", type=int, default=10000)
     options.add_argument("--changes", type=float, default=1, help="the share that is looked at")
-    options.add_argument("--seed", type=int, default=time.time_ns() % 1000000)
+    options.add_argument("--seed", type=int, default=first_seed())
     given = options.parse_args()
     print(f"seed {given.seed}", flush=True)
     rng = random.Random(given.seed)

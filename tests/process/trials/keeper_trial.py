@@ -18,6 +18,7 @@ import time
 
 import clocked_cluster
 from clocked_cluster import eventually
+from seeds import first_seed
 
 UNSHARE = ["unshare", "--map-root-user", "--pid", "--kill-child", "--mount-proc"]
 # Each command creates the file $0 when it runs. The second leaves a daemon, and orphans that the launcher has to reap.
@@ -87,6 +88,7 @@ class Trial:
 
 
 def run(args, folder):
+    random.seed(first_seed())
     trial = Trial(args.binary, folder)
     set_next_pid(FIRST_REUSED_PID)
     trial.node.set_clock(0)

@@ -17,7 +17,8 @@ import sys
 import time
 
 import clocked_cluster
-from clocked_cluster import eventually
+from clocked_cluster import PATIENCE, eventually
+from seeds import first_seed
 
 # Each line of the journal names the trigger, the attempt's folder, the run and its data.
 JOURNAL = ('''sh -c 'echo "{name} $COPPICE_ATTEMPT_FOLDER {{{{run}}}} {data}" >> {folder}/journal' ''')
@@ -84,6 +85,10 @@ class Trial:
         return [json.loads(x) for x in
                 self.cluster.ask("trigger", "history", f"trial/{name}", "--limit", "1000", "--json").splitlines()]
 
+    def reports(self, name):
+        """Returns the reports of the nodes for each due time of a trigger."""
+        return {int(x["dueMs"]) // 1000: x.get("nodes", []) for x in self.history(name)}
+
     def events(self):
         return [json.loads(x) for x in self.cluster.ask("events", "--last", "1000", "--json").splitlines()]
 
@@ -103,7 +108,13 @@ class Trial:
     def restart(self, node, pause=0.0):
         node.kill()
         time.sleep(pause)
+        self.start_node(node)
+
+    def start_node(self, node):
+        """Waits until the keeper handles SIGTERM, which it does before it starts the node's process."""
+        starts = node.log().count(" as process ")
         node.start()
+        eventually(lambda: node.log().count(" as process ") > starts, f"the start of {node.name}")
 
     def kill_leader(self):
         self.restart(self.cluster.leader()[0], self.rng.choice([0, 0.5]))
@@ -155,7 +166,7 @@ class Trial:
     def leave(self):
         worker = self.rng.choice(self.cluster.workers)
         self.expect(worker.stop() == 0, f"{worker.name} did not stop well")
-        worker.start()
+        self.start_node(worker)
 
     def start_anew(self):
         for node in self.cluster.managers:
@@ -176,7 +187,8 @@ class Trial:
         eventually(lambda: not any(surplus().values()), f"a start for each event; more or less: {surplus()}")
         time.sleep(2)
         seen = self.count_events()
-        self.expect(not any(surplus().values()), f"more or less starts than events: {surplus()}")
+        # A late event gets its start soon, but a second start for one event remains.
+        eventually(lambda: not any(surplus().values()), f"no more starts than events: {surplus()}")
         numbers = [line[2] for line in self.journal("order")]
         self.expect(sorted(map(int, numbers)) == list(range(1, self.orders + 1)), f"orders: {numbers}")
         eventually(lambda: len(self.journal("after-order")) >= self.orders, "what follows the orders")
@@ -186,9 +198,14 @@ class Trial:
     def check_requests(self):
         """Checks that each order has added one to a counter through a request."""
         self.cluster.ask("apply", str(self.folder / "count.toml"))
-        run = self.cluster.ask("trigger", "fire", "trial/count", "--wait").split()[0]
-        count = json.loads(self.cluster.ask("task", run, "--json"))["result"]
-        self.expect(int(count) == self.orders, f"{self.orders} orders, {count} requests took effect")
+
+        def read_counter():
+            run = self.cluster.ask("trigger", "fire", "trial/count", "--wait").split()[0]
+            return int(json.loads(self.cluster.ask("task", run, "--json"))["result"])
+
+        eventually(lambda: read_counter() >= self.orders, "a request for each order", pause=1)
+        count = read_counter()
+        self.expect(count == self.orders, f"{self.orders} orders, {count} requests took effect")
 
     # -- a service ---------------------------------------------------------------
 
@@ -210,8 +227,9 @@ class Trial:
     def check_service(self, since):
         time.sleep(3)
         until = time.time() - 5
-        rows = {int(x["dueMs"]) // 1000: x.get("nodes", []) for x in self.history("follow")}
         due = [x for x in range(int(since) // SERVICE_PERIOD * SERVICE_PERIOD + SERVICE_PERIOD, int(until), SERVICE_PERIOD)]
+        clocked_cluster.poll(lambda: all(nodes for x, nodes in self.reports("follow").items() if x in due), PATIENCE)
+        rows = self.reports("follow")
         twice = [x for x in due if len(rows.get(x, [])) > 1]
         missed = [x for x in due if x in rows and not rows[x]]
         self.expect(not twice, f"started by two nodes: {twice}")
@@ -243,15 +261,15 @@ class Trial:
         due = [x for x in range(int(begin) // PERIOD * PERIOD + PERIOD, int(end), PERIOD)]
 
         def reported():
-            rows = {int(x["dueMs"]) // 1000: x.get("nodes", []) for x in self.history("each")}
-            return all(len(rows.get(x, [])) == 3 for x in due) and rows
+            rows = self.reports("each")
+            is_live = any(y["state"] in ("WAITING", "LEASED", "RUNNING") for x in due for y in rows.get(x, []))
+            return all(len(rows.get(x, [])) == 3 for x in due) and not is_live and rows
 
         rows = eventually(reported, f"a report of each node for each of {len(due)} times")
         bad = [x for x in due if x in rows and any(y["state"] != "SUCCEEDED" for y in rows[x])]
         self.expect(not bad, f"did not succeed: {bad}")
-        runs = {line[:2] for line in self.journal("each")}
         known = {(str(self.folder / y["node"]), y["run"]) for x in rows.values() for y in x}
-        self.expect(known <= runs, "reported, and never begun")
+        eventually(lambda: known <= {line[:2] for line in self.journal("each")}, "the start of each reported run")
 
         def ends():
             return [line[2] for line in self.journal("after-each")]
@@ -292,7 +310,7 @@ def main():
     options.add_argument("--events", type=int, default=30)
     options.add_argument("--moves", type=int, default=20)
     options.add_argument("--alone", type=float, default=600)
-    options.add_argument("--seed", type=int, default=time.time_ns() % 1000000)
+    options.add_argument("--seed", type=int, default=first_seed())
     given = options.parse_args()
     print(f"seed {given.seed}, {given.events} events, {given.moves} moves, {given.alone} s alone", flush=True)
     return clocked_cluster.try_out(run, given, "coppice-node-triggers-")

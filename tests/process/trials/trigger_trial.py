@@ -19,6 +19,7 @@ import time
 import clocked_cluster
 import trigger_judgement as judgement
 from clocked_cluster import eventually
+from seeds import first_seed
 from trigger_judgement import Stretch, Trigger
 
 HOUR = 3600
@@ -139,8 +140,15 @@ class Trial:
             trigger = next(x for x in self.triggers if x.name == self.name_in(row))
             trigger.since = int(row["sinceMs"]) // 1000
             if "jitter" in trigger.rules:
-                trigger.delay = int(item["nextMs"]) // 1000 % judgement.seconds_in(trigger.rules["every"])
+                trigger.delay = self.await_next_start(trigger) % judgement.seconds_in(trigger.rules["every"])
         self.path.append(Stretch(min(x.since for x in self.triggers)))
+
+    def await_next_start(self, trigger):
+        """Returns the next start that the leader reports. A trigger has none while its run is being submitted."""
+        def next_ms():
+            return next(x.get("nextMs") for x in self.ask_triggers() if self.name_in(x["definition"]) == trigger.name)
+
+        return int(eventually(next_ms, f"the next start of {trigger.name}")) // 1000
 
     def name_in(self, row):
         return (row.get("trigger") or row["flow"])["name"].removeprefix("trial/")
@@ -336,7 +344,7 @@ def main():
     options.add_argument("binary")
     options.add_argument("--kills", type=int, default=50)
     options.add_argument("--jumps", type=int, default=30)
-    options.add_argument("--seed", type=int, default=time.time_ns() % 1000000)
+    options.add_argument("--seed", type=int, default=first_seed())
     given = options.parse_args()
     print(f"seed {given.seed}, {given.kills} kills, {given.jumps} jumps of the clock", flush=True)
     return clocked_cluster.try_out(run, given, "coppice-trigger-trial-")
