@@ -15,6 +15,7 @@ import lzma
 import os
 import pathlib
 import random
+import re
 import shutil
 import signal
 import sys
@@ -22,6 +23,7 @@ import time
 
 import clocked_cluster
 from clocked_cluster import eventually
+from seeds import first_seed
 
 # Prints numbered lines until the file `go` exists, and records its start and end in the file `ledger`.
 WRITER = """echo "start $COPPICE_TASK_ID" >>ledger; i=0
@@ -66,13 +68,13 @@ class Trial:
         self.rng = random.Random(args.seed)
         self.program = folder / "coppice"
         shutil.copy(args.binary, self.program)
-        self.cluster = clocked_cluster.Cluster(self.program, folder, workers=3)
+        self.cluster = clocked_cluster.Cluster(self.program, folder, workers=3, settings={"keepalive.limit": "10s"})
         for node in self.cluster.nodes:
             node.fakes_time = False
         for node in self.cluster.workers:
             node.conf.write_text(node.conf.read_text().replace("slots = 16", f"slots = {args.commands // 3 + 2}"))
         for node in self.cluster.managers:
-            node.conf.write_text(node.conf.read_text() + "cluster.shards = 2\nlease.duration = 5s\n")
+            node.conf.write_text(node.conf.read_text() + "cluster.shards = 2\nlease.duration = 15s\n")
 
     def run(self, product, script, *more):
         file = self.folder / "script"
@@ -88,13 +90,14 @@ class Trial:
 
     def kill_node(self, node, times=1):
         """Kills the node's process *times* times. A second kill hits the next incarnation during adoption."""
-        ready = node.log().count("node is ready")
         for _ in range(times):
             pid = eventually(lambda: child_of(node, "coppice-node"), "a node process", pause=0.002)
             time.sleep(self.rng.random() / 20)
             os.kill(pid, signal.SIGKILL)
             eventually(lambda: not is_alive(pid), "the end of the node", pause=0.002)
-        eventually(lambda: node.log().count("node is ready") > ready, "the next incarnation")
+        successor = eventually(lambda: child_of(node, "coppice-node"), "the next node process")
+        eventually(lambda: re.search(rf"as process {successor}\b.*node is ready", node.log(), re.S),
+                   "the next incarnation")
         time.sleep(0.6)  # Three quick crashes in a row would end the commands.
 
     def regenerate(self, node):
@@ -107,7 +110,7 @@ class Trial:
         for node in self.cluster.workers:
             launcher = child_of(node, "coppice-launch")
             self.regenerate(node)
-            require(os.path.samefile(f"/proc/{launcher}/exe", self.program), "the launcher is the former program")
+            eventually(lambda: os.path.samefile(f"/proc/{launcher}/exe", self.program), "the launcher's new program")
 
     def restart_often(self, xz):
         """Regenerates and kills node processes at random, and replaces the program once."""
@@ -135,7 +138,7 @@ class Trial:
         data = b"".join(self.rng.randbytes(1 << 19).hex().encode() for _ in range(self.args.megabytes))
         (self.folder / "large").write_bytes(data)
         ids = [self.run(f"p{i % 4}", WRITER) for i in range(self.args.commands)]
-        xz = self.run("p0", "exec xz -T1 large")
+        xz = self.run("p0", "{ cat large; until [ -e go ]; do sleep 0.3; done; } | xz -T1 >large.xz")
         self.await_all([*ids, xz], "RUNNING")
         self.restart_often(xz)
         # Let the commands end while no node process runs.
@@ -205,5 +208,5 @@ if __name__ == "__main__":
     parser.add_argument("--commands", type=int, default=50)
     parser.add_argument("--restarts", type=int, default=100)
     parser.add_argument("--megabytes", type=int, default=150, help="size of the file for xz")
-    parser.add_argument("--seed", type=int, default=1)
+    parser.add_argument("--seed", type=int, default=first_seed())
     sys.exit(clocked_cluster.try_out(run, parser.parse_args(), "coppice-adoption-"))

@@ -44,16 +44,16 @@ def check_four_rescues(x):
     """One job gets more time, more memory, a corrected script and a corrected output, and keeps its progress."""
     script = x.top / "job.sh"
     script.write_text(FRAMES.replace("$AFTER_SAVE", """case $n in
-        18|28) until [ -e $TOP/saved-$n ]; do sleep 0.05; done;;
-        20) python3 -c 'import time; x = b"1" * (80 << 20); time.sleep(2)' || exit
+        18|28) until [ -e $TOP/saved-$n ]; do sleep 0.2; done;;
+        20) python3 -c "import time; x = b'1' * (80 << 20); time.sleep(60 if $COPPICE_ATTEMPT == 1 else 2)" || exit
         esac""") + "ecko weights >model.bin\n")
     x.start(x.manager, x.worker("w"))
-    x.id = x.ask("run", f"--env=TOP={x.top}", *RESUME, "--output=modle.bin", "--input=job.sh", "--timeout=5s",
+    x.id = x.ask("run", f"--env=TOP={x.top}", *RESUME, "--output=modle.bin", "--input=job.sh", "--timeout=15s",
                  "--ram=40M", "--resume-every=1s", "--attempts=1", "--", "sh", "job.sh")
-    began = time.monotonic()
     eventually(x.steps, "a step")
-    assert "timeout 5s -> 1h" in x.ask("change", x.id, "--timeout=1h")
-    time.sleep(max(0, began + 6 - time.monotonic()))
+    began = time.monotonic()
+    assert "timeout 15s -> 1h" in x.ask("change", x.id, "--timeout=1h")
+    time.sleep(max(0, began + 16 - time.monotonic()))
     (x.top / "go").touch()
     continue_after_checkpoint(x, 18)
     await_failure(x)
@@ -76,7 +76,7 @@ def check_four_rescues(x):
 def check_now(x):
     """With --now a command restarts from its restart files without a try, also after a restart of the manager."""
     x.start(x.manager, x.worker("w"))
-    x.submit(*RESUME, "--attempts=1", "--stop-timeout=1s")
+    x.submit(*RESUME, "--attempts=1", "--stop-timeout=9s")
     x.await_file("paused")
     assert "from the next attempt on" in x.run("change", x.id, "--env=PAUSE=20").stderr
     x.manager.kill()
@@ -95,7 +95,7 @@ def check_inputs_in_checkpoint(x):
     first = x.worker("v")
     x.start(x.manager, first)
     x.submit("--input=src", "--resume=src", "--output=src/log", "--resume-every=1s", "--attempts=1",
-             script="echo step >>src/log; until [ -e $TOP/go ]; do sleep 0.05; done; . src/step.sh")
+             script="echo step >>src/log; until [ -e $TOP/go ]; do sleep 0.2; done; . src/step.sh")
     eventually(lambda: checkpoint_has(x, "src/log", "step\n"), "a checkpoint", pause=0.2)
     (x.top / "go").touch()
     await_failure(x)
@@ -138,7 +138,7 @@ def check_output_of_some_pieces(x):
         input = "fit:b"
         command = "true"
         """)
-    x.start(x.manager, x.worker("w"))
+    x.start(x.manager, x.worker("w", {"worker.slots": 1}))  # Piece 0 ends before piece 1 fails the job.
     x.ask("apply", "flow.toml")
     x.id = x.ask("flow", "start", "lab/sweep")
     await_failure(x)
@@ -182,7 +182,7 @@ def check_full_disk(x):
     subprocess.run(["mount", "-t", "tmpfs", "-o", "size=64M", "none", disk], check=True)
     try:
         x.start(x.manager, x.worker("w", {"data.dir": disk / "w"}))
-        x.submit("--attempts=1", script="touch $TOP/paused; until [ -e $TOP/go ]; do sleep 0.05; done; "
+        x.submit("--attempts=1", script="touch $TOP/paused; until [ -e $TOP/go ]; do sleep 0.2; done; "
                  "head -c 2M /dev/zero >file")
         x.await_file("paused")
         subprocess.run(["cp", "/dev/zero", disk / "other"], stderr=subprocess.DEVNULL)

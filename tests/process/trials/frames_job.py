@@ -14,8 +14,8 @@ from clocked_cluster import PATIENCE, Node, eventually
 FRAMES = """
 n=$(cat state 2>/dev/null || echo 0); mkdir -p frames
 while [ $n -lt 30 ]; do
-  while [ $n = "${PAUSE:-10}" ] && [ ! -e $TOP/go ]; do touch $TOP/paused; sleep 0.05; done
-  sleep "${STEP:-0.01}"; n=$((n + 1)); echo frame $n >frames/$n; echo $n >>$TOP/ledger
+  while [ $n = "${PAUSE:-10}" ] && [ ! -e $TOP/go ]; do : >$TOP/paused; sleep 0.2; done
+  sleep 0.01; n=$((n + 1)); echo frame $n >frames/$n; echo $n >>$TOP/ledger
   [ $((n % ${EVERY:-1})) != 0 ] || { echo $n >new; mv new state; $AFTER_SAVE; }
 done
 """
@@ -33,8 +33,7 @@ class Check:
         self.manager = self.node("a", {"node.roles": "manager", "lease.patience": "0s"})
 
     def node(self, name, settings):
-        own = {"lease.duration": "3s", "keepalive.interval": "200ms", "keeper.stop_timeout": "8s",
-               "task.term_grace": "500ms", "files.max_size": "1MiB"}
+        own = {"lease.duration": "10s", "keepalive.interval": "200ms", "files.max_size": "1MiB"}
         node = Node(self.binary, self.top, name, next(self.ports), own | settings)
         node.fakes_time = False
         self.nodes.append(node)

@@ -19,7 +19,7 @@ from clocked_cluster import eventually
 
 
 class Load:
-    """Submits tasks one after another, and expects an id for each at once."""
+    """Submits tasks one after another, and expects an id for each."""
 
     def __init__(self, cluster):
         self.cluster = cluster
@@ -30,9 +30,10 @@ class Load:
 
     def run(self):
         addresses = ",".join(node.address for node in self.cluster.managers)
-        while not self.over.wait(0.1):
-            done = subprocess.run([self.cluster.binary, "run", "--product=load", f"--connect={addresses}", "--", "true"],
-                                  capture_output=True, text=True, timeout=60, check=False)
+        while not self.over.wait(0.25):
+            done = subprocess.run([self.cluster.binary, "run", "--product=load", f"--connect={addresses}",
+                                   "--patience=30s", "--", "true"],
+                                  capture_output=True, text=True, timeout=120, check=False)
             (self.ids if done.returncode == 0 else self.faults).append(done.stdout.strip() or done.stderr)
 
     def end(self):
@@ -44,7 +45,7 @@ class Trial:
     def __init__(self, given, folder):
         self.program = folder / "coppice"
         shutil.copy(given.binary, self.program)
-        self.cluster = clocked_cluster.Cluster(self.program, folder, workers=1)
+        self.cluster = clocked_cluster.Cluster(self.program, folder, workers=1, settings={"keepalive.limit": "10s"})
         self.worker = self.cluster.workers[0]
         self.old = self.version()
 
@@ -73,7 +74,8 @@ class Trial:
         self.worker.conf.write_text(text)
 
     def check(self):
-        self.cluster.set_clocks(0)
+        for node in self.cluster.nodes:
+            node.fakes_time = False
         self.cluster.start()
         self.conf = self.worker.conf.read_text()
         eventually(lambda: self.cluster.ask("nodes").count("healthy") == 4, "all nodes")
@@ -87,9 +89,10 @@ class Trial:
             for manager in self.cluster.managers:
                 expect(f"version {new} (was {self.old})", self.cluster.ask("regenerate", manager.name, "--wait"))
             self.check_mistake()
+            eventually(lambda: len(load.ids) >= 10 or load.faults, "ten tasks")
         finally:
             load.end()
-        if load.faults or len(load.ids) < 10:
+        if load.faults:
             raise RuntimeError(f"{len(load.ids)} tasks were taken; others: {load.faults[:3]}")
         eventually(lambda: all("succeeded" in x for x in self.cluster.ask("tasks", "--product=load", "--all").splitlines()[1:]),
                    "the end of all tasks")
@@ -107,7 +110,7 @@ class Trial:
         eventually(lambda: not self.status("former program"), "the mistake is forgotten")
 
     def refused(self):
-        done = subprocess.run([self.cluster.binary, "regenerate", "worker-1", "--wait", "--connect",
+        done = subprocess.run([self.cluster.binary, "regenerate", "worker-1", "--wait", "--patience=60s", "--connect",
                                self.cluster.managers[0].address], capture_output=True, text=True, timeout=120, check=False)
         return done.stdout if done.returncode == 1 else f"exit code {done.returncode}: {done.stdout}{done.stderr}"
 

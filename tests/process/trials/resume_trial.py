@@ -23,18 +23,18 @@ trap 'echo INT >>signals; exit 0' INT
 test -e pair || { echo 0 >a; echo 0 >b; ln -s "$PWD/a" pair; rm todo; }
 echo "from $(cat pair) $(cat b) $(ls)" | xargs
 while n=$(($(cat pair) + 1)); do
-  echo $n >new; mv new a; echo $n >new; mv new b; sleep 0.02
+  echo $n >new; mv new a; echo $n >new; mv new b; sleep 0.1
 done
 """
 
-# A Python program that leaks memory.
+# A Python program that leaks memory. Once it holds `near_limit` MiB, each further one takes 2 s.
 LEAK = """
 import os, sys, time
-mib, stays = map(int, sys.argv[1:])
+mib, stays, near_limit = map(int, sys.argv[1:])
 kept = []
 for step in range(int(open("state").read()) if os.path.exists("state") else 0, mib + stays):
     kept.append(b"x" * (1 << 20 if step < mib else 0))
-    time.sleep(0.06)
+    time.sleep(2 if sum(map(len, kept)) >> 20 >= near_limit else 0.06)
     with open("new", "w") as file:
         file.write(str(step + 1))
     os.replace("new", "state")
@@ -43,6 +43,11 @@ for step in range(int(open("state").read()) if os.path.exists("state") else 0, m
 
 class Trial(files_trial.Trial):
     """A cluster with helpers that wait for the attempts of a task."""
+
+    def node(self, name, port, settings):
+        patient = {"lease.duration": "15s", "keepalive.limit": "10s", "raft.election_timeout": "3s",
+                   "raft.heartbeat": "200ms", "files.grace": "30s"}
+        return super().node(name, port, patient | settings)
 
     def worker(self, name, settings):
         return super().worker(name, {"worker.slots": 6, **settings})
@@ -102,7 +107,8 @@ def check_folders(trial):
 
 def check_leftover(trial):
     """A process that is left behind and stopped is a warning, also of the whole job."""
-    done = trial.run("run", "--wait", "--split=1", "--output=out", "--", "sh", "-c", "echo >out; sleep 1000 &")
+    script = "echo >out; sleep 1000 & until grep -q sleep /proc/$!/comm; do sleep 0.1; done"
+    done = trial.run("run", "--wait", "--split=1", "--output=out", "--", "sh", "-c", script)
     assert done.returncode == 0 and "outputs may be incomplete" in done.stderr, done
     assert re.search(r"^warning .*\(sleep\)", trial.ask("task", done.stdout.strip() + "/0"), re.M)
 
@@ -176,8 +182,9 @@ def check_strays(trial):
 def check_fallback(trial):
     """After two failures from a half-written file, the one before counts."""
     name = trial.shell("""test -e state && exec grep whole state
-        echo whole >state; until $TASK $COPPICE_TASK_ID | grep -q ^checkpoint; do sleep 0.1; done
-        echo half >state; echo ready; sleep 1000""", "--resume=state", "--resume-every=200ms", "--backoff=10ms",
+        echo whole >state; until $TASK $COPPICE_TASK_ID | grep -q ^checkpoint; do sleep 0.5; done
+        trap 'echo half >state; exit 1' TERM; echo ready; while :; do sleep 0.5 || :; done""",
+                       "--resume=state", "--resume-every=200ms", "--backoff=10ms",
                        f"--env=TASK={trial.binary} task --connect={trial.address}")
     trial.log(name, 1)
     trial.ask("regenerate", name)
@@ -187,7 +194,8 @@ def check_fallback(trial):
 
 def check_no_copy(trial):
     """Files that do not fit are named in `status`, and their command is not stopped for nothing."""
-    name = trial.shell("head -c 50M /dev/zero >state; sleep 1000", "--resume=state", "--resume-every=300ms")
+    name = trial.shell("head -c 50M /dev/zero >new; mv new state; sleep 1000", "--resume=state",
+                       "--resume-every=300ms")
     eventually(lambda: re.search(f"{name} has had no copy.*files.max_size", trial.run("status").stdout, re.S),
                "a warning", pause=0.2)
     trial.refuses("files.max_size", "regenerate", name)
@@ -199,10 +207,11 @@ def check_no_copy(trial):
     trial.ask("cancel", name)
 
 
-def check_leaks(trial, ram=100, times=2):
+def check_leaks(trial, ram=100, times=2, near_limit=None):
     """A task that leaks is regenerated in time, and one that is only large is left alone."""
     def start(mib, stays):
-        return trial.ask("run", f"--ram={ram}M", "--resume=state", "--", sys.executable, "-c", LEAK, mib, stays)
+        return trial.ask("run", f"--ram={ram}M", "--resume=state", "--", sys.executable, "-c", LEAK, mib, stays,
+                         near_limit or ram)
 
     leaking, large = start(times * ram, 0), start(int(0.85 * ram) - 4, 50)
     task = trial.ended(leaking, PATIENCE + times * ram)
@@ -212,6 +221,11 @@ def check_leaks(trial, ram=100, times=2):
     assert (steady["state"], steady["attempt"]) == ("SUCCEEDED", 1), steady
     return (f"a leak of {times} times its --ram: {task['attempt'] - 1} regenerations, no out_of_memory; "
             f"one with a peak of {int(steady['attempts'][0]['peakMemoryBytes']) / (ram << 20):.0%}: none")
+
+
+def check_slow_leaks(trial):
+    """A task that leaks slowly near its limit is regenerated, and one that is only large is left alone."""
+    check_leaks(trial, near_limit=86)
 
 
 @contextlib.contextmanager
@@ -237,7 +251,7 @@ def cluster(binary):
 
 def main():
     with cluster(sys.argv[1]) as trial, concurrent.futures.ThreadPoolExecutor() as pool:
-        for checks in ([check_folders, check_leftover, check_fallback, check_no_copy, check_leaks],
+        for checks in ([check_folders, check_leftover, check_fallback, check_no_copy, check_slow_leaks],
                        [check_large_output], [check_strays], [check_moves]):
             for check, _ in zip(checks, pool.map(lambda x: x(trial), checks)):
                 print(check.__doc__, flush=True)

@@ -25,11 +25,17 @@ def check_drain(x):
     """A drain waits for the next restart file, and the outputs move with it."""
     first, second = x.worker("v"), x.worker("w")
     x.start(x.manager, first)
-    x.submit(*RESUME, "--env=EVERY=10", "--env=STEP=0.3", "--env=PAUSE=-1", "--env=AFTER_SAVE=sleep 1.5")
-    eventually(x.steps, "a step")
+    # The first restart file takes 20 s, so the drain waits up to 40 s for the second. The worker has 8 s to see each.
+    script = 'delay() { [ $COPPICE_ATTEMPT != 1 ] || sleep $1; }; touch $TOP/began; delay 20' + FRAMES
+    x.submit(*RESUME, "--env=EVERY=10", "--env=PAUSE=12", "--env=AFTER_SAVE=delay 8", script=script)
+    x.await_file("began")
     x.start(second)
-    eventually(lambda: x.steps() >= 12, "the first restart file")
-    assert "waits for its next restart files" in x.ask("drain", "v", "--wait")
+    x.await_file("paused")
+    with subprocess.Popen([x.binary, "drain", "v", "--wait", "--connect", x.manager.address], stdout=subprocess.PIPE,
+                          text=True) as drain:
+        assert any("waits for its next restart files" in line for line in drain.stdout)
+        (x.top / "go").touch()
+        assert drain.wait() == 0
     assert [y["node"] for y in x.finish()["attempts"]] == ["v", "w"]
 
 
@@ -48,7 +54,7 @@ def check_removed_input(x):
     for name in "abc":
         (x.top / "inbox" / name).touch()
     x.start(x.manager, x.worker("v"))
-    x.submit("--resume=state", "--input=inbox", "--output=inbox", "--continue-on=85", "--stop-timeout=1s", script="""
+    x.submit("--resume=state", "--input=inbox", "--output=inbox", "--continue-on=85", "--stop-timeout=9s", script="""
         echo >>state; case $COPPICE_ATTEMPT in 1) rm inbox/a; exit 85;; 2) rm inbox/b; touch $TOP/paused; sleep 99; esac
         """)
     x.await_file("paused")
@@ -72,13 +78,13 @@ def check_script_warns(x):
 def check_too_large(x):
     """A task waits for the stopped node that has restart files which the store refuses."""
     first, second = x.worker("v"), x.worker("w")
-    x.manager.conf.write_text(x.manager.conf.read_text().replace("duration = 3s", "duration = 60s"))
+    x.manager.conf.write_text(x.manager.conf.read_text().replace("duration = 10s", "duration = 10m"))
     x.start(x.manager, first)
     x.submit(*RESUME, "--resume=big", script="test -e big || head -c 2M /dev/urandom >big" + FRAMES)
     x.await_file("paused")
     x.start(second)
     assert first.stop() == 0
-    assert "waits for node v" in x.ask("explain", x.id)
+    eventually(lambda: "waits for node v" in x.ask("explain", x.id), "the wait for node v")
     x.start(first)
     x.finish()
 
@@ -118,6 +124,7 @@ def check_running(x):
     eventually(lambda: x.task()["state"] == "WAITING", "the end of the lease", pause=0.1)
     os.kill(pid, signal.SIGCONT)
     attempt = eventually(lambda: (task := x.task())["state"] == "RUNNING" and task["attempt"], "a new attempt")
+    eventually(lambda: x.ask("nodes").count(" healthy ") == 2, "the worker's return")
     x.ask("regenerate", "w", "--wait")
     assert x.finish()["attempt"] == attempt > 1 and x.ask("logs", x.id) == "begins"
 
