@@ -15,10 +15,12 @@ import subprocess
 import sys
 
 import s3_servers
-from clocked_cluster import eventually, free_ports
+from clocked_cluster import eventually, free_ports, poll
 from stored_cluster import BLOB, SMALL, cluster, has_small_chunk
 
 BINARY = sys.argv[1]
+# For the parts that need a leader to keep its role on a busy machine.
+STABLE_LEADERS = {"raft.election_timeout": "3s", "raft.heartbeat": "200ms", "keepalive.limit": "10s"}
 
 
 def start_on_bad_disks(trial):
@@ -51,7 +53,7 @@ def check_leader_with(mode):
         set_disk_fault(trial, bad, mode)
         trial.submit(at=[bad])  # The bad manager still forwards requests.
         trial.says(f"Node {bad.name}: its disk fails")
-        assert trial.leader() != bad
+        eventually(lambda: trial.leader() != bad, "another leader", pause=0.2)
         trial.ask("run", "--wait", "--", "true", at=[bad])
         set_disk_fault(trial, bad, "")
         eventually(trial.is_whole, "three whole managers", pause=0.2)
@@ -87,7 +89,7 @@ def no_start():
 
 def slow():
     """If all disks are slow, status says so, and the lead stays."""
-    with cluster(BINARY) as trial:
+    with cluster(BINARY, **STABLE_LEADERS) as trial:
         start_on_bad_disks(trial)
         for node in trial.nodes:
             set_disk_fault(trial, node, "slow")
@@ -114,7 +116,7 @@ def read_only():
 
 def no_permit():
     """With damaged tables and no permit a manager votes. Then it regenerates, while its command runs on."""
-    with cluster(BINARY) as trial:
+    with cluster(BINARY, **STABLE_LEADERS) as trial:
         trial.start()
         trial.submit(20)
         bad = trial.leader()
@@ -125,7 +127,13 @@ def no_permit():
         away.stop()
         file = trial.folder / bad.name / "groups/shard-0/tables/data.mdb"
         eventually(lambda: b"pay-1000" in file.read_bytes(), "a flush")
-        corrupt(file, b"pay-1000", b"pay-9000")
+
+        def stays_damaged():
+            """A pending flush writes an intact copy of the row's page."""
+            corrupt(file, b"pay-1000", b"pay-9000")
+            return not poll(lambda: b"pay-1000" in file.read_bytes(), 5, pause=0.5)
+
+        eventually(stays_damaged, "lasting damage")
         trial.ask("backup", "--patience=30s", "saved")
         assert trial.check(trial.folder / "saved").returncode == 0
         trial.says(f"cannot be regenerated: manager {away.name} is not healthy")
@@ -178,7 +186,7 @@ def restored():
 
 def rolled_back():
     """A follower that is put back to an older copy of its folder regenerates."""
-    with cluster(BINARY) as trial:
+    with cluster(BINARY, **STABLE_LEADERS) as trial:
         trial.start()
         trial.submit()
         eventually(lambda: trial.leader() != trial.leader("cluster"), "leaders that stay", pause=0.2)
@@ -198,7 +206,7 @@ def rolled_back():
 
 def chunk():
     """A damaged chunk is read from another manager, and regenerates nobody."""
-    with cluster(BINARY) as trial:
+    with cluster(BINARY, **STABLE_LEADERS) as trial:
         trial.start()
         trial.fill()
         data = trial.folder / trial.leader("files").name

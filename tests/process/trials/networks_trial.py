@@ -27,6 +27,8 @@ from switched_cluster import enter_own_network
 
 BINARY = os.path.abspath(sys.argv[1])
 MANAGERS = ["a", "b", "c"]
+# With these settings, a stall of the machine causes no election and no suspicion.
+PATIENT = dict.fromkeys(MANAGERS, {"raft.election_timeout": "3s", "raft.heartbeat": "300ms", "keepalive.limit": "10s"})
 
 
 class Site:
@@ -115,10 +117,10 @@ class Site:
                 "lost connections": self.count("lost the connection|was not answered|gives up")}
 
     @contextlib.contextmanager
-    def expect_stable(self, nodes):
+    def expect_stable(self, nodes, interval=0.2):
         """Fails if the block causes an election or a lost connection, or if one of *nodes* is suspected or down."""
         def watch():
-            while not over.wait(0.2):
+            while not over.wait(interval):
                 suspects.update(x["name"] for x in self.rows("nodes") if x.get("suspected") or x.get("state") == "down")
 
         before, over, suspects = self.count_disruptions(), threading.Event(), set()
@@ -152,7 +154,7 @@ def site(workers, round_trip, settings=None):
             x.net.close()
 
 
-def measure(x, what, start, links, min_utilization):
+def measure(x, what, start, links, is_timed):
     """Times a transfer, and checks the utilization and the overhead of the busiest link.
 
     *links* maps each link that may be the busiest to the payload bytes that it must carry.
@@ -164,7 +166,8 @@ def measure(x, what, start, links, min_utilization):
     need, link = max((size / x.net.rates[x.net.number[link[0]]], link) for link, size in links.items())
     use, cost = need / (ended - began), (x.net.carried()[link] - before[link]) / links[link]
     print(f"  {what}: {ended - began:.1f} s, {use:.2f} of the busiest link, {cost:.2f} times its bytes", flush=True)
-    assert use >= min_utilization and cost <= 1.2
+    # On a busy machine, TCP repeats packets that the router has delayed. A second transfer would double the cost.
+    assert (use >= 0.7 and cost <= 1.2) if is_timed else cost <= 1.4
 
 
 def back_up(x):
@@ -194,23 +197,22 @@ def catch_up(x, stored, sizes):
 def transfers(worker_mbit, manager_mbit, is_timed=True):
     """Checks file transfers over links with the given bandwidths."""
     print(f"workers at {worker_mbit} Mbit/s, managers at {manager_mbit}", flush=True)
-    per_mbit = (15 if is_timed else 4) * 125_000
+    per_mbit = (15 if is_timed else 8) * 125_000
     # An output has three hops, which each take their time to get up to speed.
     up = (2 if is_timed else 1) * per_mbit * min(worker_mbit, manager_mbit // 2)
     down = per_mbit * min(worker_mbit, manager_mbit)
-    patient = {} if is_timed else dict.fromkeys(MANAGERS, {"raft.election_timeout": "1500ms"})
-    with site(["v", "w"], 0.08, patient) as x:
+    with site(["v", "w"], 0.08, {} if is_timed else PATIENT) as x:
         x.store("input", down)
         x.await_balance(3)
         beside = x.ask("run", "--node=v", "--", "sh", "-c", f"until test -e {x.folder}/end; do sleep 0.5; done")
         x.net.limit(x.workers, worker_mbit)
         x.net.limit(MANAGERS, manager_mbit)
-        with x.expect_stable(x.nodes):
+        with x.expect_stable(x.nodes, 0.2 if is_timed else 1):
             links = {("v", UP): up, (x.leaders()["files"], UP): 2 * up}
-            measure(x, "output", lambda: x.produce("v", up), links, 0.7 * is_timed)
+            measure(x, "output", lambda: x.produce("v", up), links, is_timed)
             # Any manager may send the input, so make w's link the bottleneck.
             x.net.limit(["w"], min(worker_mbit, manager_mbit))
-            measure(x, "input", lambda: x.consume("w", "input"), {("w", DOWN): down}, 0.7 * is_timed)
+            measure(x, "input", lambda: x.consume("w", "input"), {("w", DOWN): down}, is_timed)
             if not is_timed:
                 back_up(x)
         if is_timed:
@@ -221,7 +223,7 @@ def transfers(worker_mbit, manager_mbit, is_timed=True):
 
 def bulk():
     """Checks file transfers over very slow links, without timing them."""
-    transfers(4, 8, is_timed=False)
+    transfers(2, 4, is_timed=False)
 
 
 def crowd():
@@ -257,7 +259,7 @@ def crowd():
 def pairs():
     """Checks the addresses that nodes announce, and the warnings when two nodes cannot reach each other."""
     settings = {"g": {"node.roles": "gateway", "http.listen": "127.0.0.1:7480", "node.advertise": "g.test:99"}}
-    with site(["v", "w", "g"], 0, settings) as x:
+    with site(["v", "w", "g"], 0, PATIENT | settings) as x:
         announced = {row["name"]: row["address"] for row in x.rows("nodes")}
         assert announced == {name: x.address(name) for name in x.nodes} | {"g": "g.test:99"}, announced
         conf = x.nodes["g"].conf

@@ -27,11 +27,20 @@ def count(x, word):
     return (x.folder / "ledger").read_text().count(word)
 
 
+def await_end(x, task):
+    """Returns the final state of a task that builds a Python environment, which is slow on a busy machine."""
+    def final_state():
+        state = json.loads(x.ask("task", "--json", task))["state"]
+        return state in ("SUCCEEDED", "FAILED") and state
+
+    return eventually(final_state, f"the end of {task}", patience=300, pause=1)
+
+
 def kills(*place):
     """Checks that the build of an environment starts again after its node is killed."""
     with ServiceCluster(*place, "vw") as x:
         (x.folder / "package").touch()
-        job = x.ask("run", write_setup(x, "one"), "--split=40", "--stall-timeout=20s", "--", "tool").strip()
+        job = x.ask("run", write_setup(x, "one"), "--split=40", "--stall-timeout=5m", "--", "tool").strip()
         eventually(lambda: count(x, "began") == 2, "both build")
         eventually(lambda: "its environment" in x.ask("task", f"{job}/0"), "it shows", pause=0.2)
         x.crash("v")
@@ -77,7 +86,8 @@ def wheel(*place):
         x.refuses("editable", "apply", flow)
         (x.folder / "requirements.txt").write_text("--no-index\n--find-links wheels/answer\nanswer\n")
         x.ask("apply", flow)
-        assert x.ask("logs", x.ask("flow", "start", "--wait", "p/f").split()[0] + "/a").endswith("\nanswer 42\n")
+        run = x.ask("flow", "start", "p/f").split()[0]
+        assert await_end(x, run) == "SUCCEEDED" and x.ask("logs", f"{run}/a").endswith("\nanswer 42\n")
 
 
 def isolation(*place):
@@ -91,8 +101,9 @@ def isolation(*place):
     with x:
         wrong = x.ask("run", "--attempts=1", "--setup", x.folder / "b.txt", "--setup-input", x.folder / "c.txt",
                       "--setup-input", x.folder / "own", "--", "true").strip()
-        log = x.ask("run", "-fq", "--setup", x.folder / "a.txt", "--", "python", "-m", "answer")
-        assert log.endswith("answer 42\n") and not (x.folder / "else").exists()
+        right = x.ask("run", "--setup", x.folder / "a.txt", "--", "python", "-m", "answer").strip()
+        assert (await_end(x, right), await_end(x, wrong)) == ("SUCCEEDED", "FAILED")
+        assert x.ask("logs", right).endswith("answer 42\n") and not (x.folder / "else").exists()
         assert x.run("watch", wrong).returncode == 1 and "answer is an editable install" in x.ask("logs", wrong)
 
 

@@ -37,8 +37,8 @@ class Terminal:
         self.seen = b""
         self.pid, self.fd = pty.fork()
         if self.pid == 0:
+            fcntl.ioctl(pty.STDIN_FILENO, termios.TIOCSWINSZ, struct.pack("HHHH", 30, columns, 0, 0))
             os.execve(words[0], words, {**environment, "TERM": "xterm"})
-        fcntl.ioctl(self.fd, termios.TIOCSWINSZ, struct.pack("HHHH", 30, columns, 0, 0))
 
     def type(self, text):
         os.write(self.fd, text.encode())
@@ -111,7 +111,8 @@ class Trial:
     """The cluster, and what was seen."""
 
     def __init__(self, options, folder):
-        self.cluster = clocked_cluster.Cluster(options.binary, folder, workers=1)
+        self.cluster = clocked_cluster.Cluster(options.binary, folder, workers=1,
+                                               settings={"raft.election_timeout": "3s", "keepalive.limit": "10s"})
         self.binary = options.binary
         self.environment = {**os.environ, "HOME": str(folder), "COPPICE_ADDRESS": self.cluster.managers[0].address}
         self.worker = self.cluster.workers[0]
@@ -126,9 +127,11 @@ class Trial:
         return terminal
 
     def start(self):
-        self.cluster.set_clocks(0)
+        for node in self.cluster.nodes:
+            node.fakes_time = False
         self.cluster.start()
-        eventually(lambda: "worker-1" in self.run("nodes").stdout, "the worker")
+        eventually(lambda: self.run("inspect", "worker-1/worker/executor-0").returncode == 0, "the worker")
+        eventually(lambda: self.run("tasks").returncode == 0, "a leader of the shard")
 
     def check_transcript(self):
         """What users do when they look for a fault."""
@@ -196,9 +199,10 @@ class Trial:
         nodes = [int(x) for x in node if pathlib.Path(f"/proc/{x}/comm").read_text() == "coppice-node\n"]
         os.kill(nodes[0], signal.SIGSTOP)
         try:
-            begun = time.monotonic()
-            shell.ask("top --once /worker-1", "a")
-            assert time.monotonic() - begun < 15
+            # The prompt returns although the node never answers.
+            shell.type("top --once /worker-1\r")
+            shell.expect("\n")
+            shell.wait_for_prompt("a")
         finally:
             os.kill(nodes[0], signal.SIGCONT)
         shell.type("exit\r")

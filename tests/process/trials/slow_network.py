@@ -85,7 +85,7 @@ class Network:
                 heapq.heappush(due, (left + delay / 2, next(order), way + 1, packet))
 
         while True:
-            ready = poll.poll(0.001 if due else -1)
+            ready = poll.poll(max(due[0][0] - time.monotonic(), 0.001) if due else -1)
             now = time.monotonic()
             for device, _ in ready:
                 with contextlib.suppress(BlockingIOError):
