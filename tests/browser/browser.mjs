@@ -9,12 +9,19 @@ import { delimiter, join, resolve } from 'node:path';
 
 const { chromium } = createRequire(`${resolve(process.env.MODULES)}/`)('playwright-core');
 
-export function startBrowser() {
-  const places = process.env.PATH.split(delimiter).map((x) => join(x, 'chromium'));
+/// The deadline of each wait, in milliseconds.
+export const patience = 60_000;
+
+export async function startBrowser() {
+  // The headless shell has the same engine, and needs much less processor time for each window.
+  const places = ['chromium-headless-shell', 'chromium']
+    .flatMap((name) => process.env.PATH.split(delimiter).map((x) => join(x, name)));
   const executablePath = process.env.CHROMIUM ?? places.find(existsSync);
   if (!executablePath) throw new Error('there is no chromium on PATH');
   // Disables features that contact other hosts.
   const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update',
     '--disable-sync'];
-  return chromium.launch({ executablePath, args });
+  const browser = await chromium.launch({ executablePath, args });
+  browser.on('context', (x) => x.setDefaultTimeout(patience));
+  return browser;
 }

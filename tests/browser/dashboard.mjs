@@ -1,27 +1,28 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Uses the dashboard in Chromium as users do: dashboard.mjs ADDRESS COPPICE.
-// The cluster is that of demonstration.py.
+// Uses the dashboard in Chromium as users do: dashboard.mjs ADDRESS COPPICE PART PARTS [timed].
+// The cluster is that of demonstration.py. The checks are dealt to the parts in turn, so no check may need another.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import { connect, createServer } from 'node:net';
-import { startBrowser } from './browser.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { patience, startBrowser } from './browser.mjs';
 
-const [address, coppice] = process.argv.slice(2);
-const patience = 20_000;
+const [address, coppice, part, parts, timed] = process.argv.slice(2);
 const browser = await startBrowser();
 const complaints = [];
 const strangers = new Set();
 const only = process.env.ONLY ?? '';
+let dealt = 0;
 let passed = 0;
 let failed = 0;
 
 /// Opens a page of the dashboard, and records everything that goes wrong on it.
 async function open(hash, options = {}, at = address) {
-  const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, ...options });
+  const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce', ...options });
   const complain = (text) => complaints.push(`${hash}: ${text}`);
   page.on('console', (x) => ['error', 'warning'].includes(x.type()) && complain(x.text()));
   page.on('pageerror', (x) => complain(x.message));
@@ -37,7 +38,7 @@ async function open(hash, options = {}, at = address) {
 /// @param run Returns the fault, or nothing.
 /// @param loud Whether browsers complain about what it does to the network.
 async function check(what, run, loud = false) {
-  if (!what.includes(only)) return;
+  if (dealt++ % Number(parts) !== Number(part) - 1 || !what.includes(only)) return;
   const began = Date.now();
   let why;
   try {
@@ -46,6 +47,7 @@ async function check(what, run, loud = false) {
     why = x.message.split('\n').slice(0, 3).join(' ');
   }
   if (!loud && complaints.length) why = [why, ...complaints].filter(Boolean).join('; ');
+  for (const x of browser.contexts()) await x.close(); // A failed check leaves its pages open.
   complaints.length = 0;
   why ? ++failed : ++passed;
   const took = ((Date.now() - began) / 1000).toFixed(1);
@@ -58,6 +60,18 @@ const send = (path, body) => ask(path, {
 });
 const run = (...words) => execFileSync(coppice, words, { encoding: 'utf8', stdio: 'pipe' });
 const taskCalled = async (text) => (await ask(`v1/tasks?newest=true&text=${text}`)).tasks[0].id;
+
+async function eventually(what, condition) {
+  const deadline = Date.now() + patience;
+  while (!await condition()) {
+    assert(Date.now() < deadline, `${what}: not within ${patience} ms`);
+    await sleep(250);
+  }
+}
+
+await eventually('the failed import', async () => (await ask('v1/tasks?state=failed&text=prices.csv')).tasks?.length);
+await eventually('two instances of quotes', async () => (await ask('v1/services/quotes')).places
+  ?.filter((x) => x.status === 'SERVICE_READY').length === 2);
 
 const [pricing] = (await ask('v1/tasks?flow=bank/pricing&newest=true')).tasks;
 const priceJob = (await ask(`v1/tasks/${pricing.id}/jobs`)).tasks.find((x) => x.name === 'price').id;
@@ -340,7 +354,7 @@ await check('a service shows its revision, and its output as it comes', async ()
 
 await check('a task is found and cancelled without a mouse', async () => {
   const mark = `check-${Date.now()}`;
-  const spec = { kind: 'exec', product: 'checks', exec: { argv: ['sleep', '60'] }, name: mark };
+  const spec = { kind: 'exec', product: 'checks', exec: { argv: ['sleep', '600'] }, name: mark };
   const { id } = await send('v1/tasks', spec);
   const page = await open('#/');
   await page.getByText('admin', { exact: true }).waitFor();
@@ -444,7 +458,7 @@ async function watchOutage(page, lose, mend) {
   await mend();
   await page.locator('#lost').waitFor({ state: 'detached', timeout: patience });
   await page.close();
-  if (seconds > 6.5) return `it is said after ${seconds.toFixed(1)} s`;
+  if (timed && seconds > 6.5) return `it is said after ${seconds.toFixed(1)} s`;
   return nodes ? undefined : 'the nodes are not shown any more';
 }
 
@@ -481,7 +495,12 @@ await check('a gateway that is killed is said, and it goes on by itself', async 
   const task = await open(`#/tasks/${await taskCalled('atlas')}`);
   await task.locator('.output', { hasText: 'frame' }).first().waitFor();
   const { pid } = await ask('v1/nodes/a');
-  const why = await watchOutage(page, () => process.kill(Number(pid), 'SIGKILL'), () => {});
+  // The gateway restarts at once, so the page is kept from reconnecting until its report has been seen.
+  const kill = async () => {
+    await page.route('**/v1/me', (x) => x.abort());
+    process.kill(Number(pid), 'SIGKILL');
+  };
+  const why = await watchOutage(page, kill, () => page.unroute('**/v1/me'));
   const before = await task.locator('.output').first().textContent();
   await task.waitForFunction((x) => !['', x].includes(document.querySelector('.output')?.textContent ?? ''), before);
   await task.close();

@@ -47,7 +47,7 @@ REQUESTS = [("POST", "/s/sessions/add"), ("POST", "/s/visits/add"), ("GET", "/s/
 class Demonstration:
     """Three managers that are also workers, the first with a gateway, and a separate worker."""
 
-    def __init__(self, binary, folder):
+    def __init__(self, binary, folder, extra_settings=None):
         self.binary = binary
         self.folder = folder
         ports = free_ports()
@@ -57,6 +57,7 @@ class Demonstration:
         self.ports = ports # Keeps the lock.
         managers = {name: f"127.0.0.1:{places[name]}" for name in "abc"}
         common = {"worker.slots": 4, "ageing.warm_up": "4s", "ageing.resolution": "1s", "regeneration.cooldown": "20s"}
+        common.update(extra_settings or {})
         settings = {
             "a": {"node.roles": "manager,worker,gateway", "http.listen": f"127.0.0.1:{self.http}",
                   "http.dashboard": f"127.0.0.1:{self.page}", "worker.labels": "zone=north"},
@@ -82,23 +83,28 @@ class Demonstration:
 
     def start(self):
         for node in self.nodes:
-            node.set_clock(0)
+            node.fakes_time = False
             node.start()
-        eventually(lambda: self.run("nodes").count("healthy") >= 4, "four healthy nodes")
+        eventually(lambda: self.run("nodes", "--patience=60s").count("healthy") >= 4, "four healthy nodes", pause=0.5)
 
     def fail_pricing(self, good_runs: int) -> None:
         """Runs bank/pricing with success, and then by its trigger, when one piece fails on the separate worker."""
-        self.run("apply", HERE / "work/pricing.toml")
+        # The schedule must not start a newer run meanwhile.
+        hour = 14 if time.gmtime().tm_hour in (1, 2) else 2
+        flow = self.folder / "pricing.toml"
+        flow.write_text((HERE / "work/pricing.toml").read_text().replace('"0 2 ', f'"0 {hour} '))
+        self.run("apply", flow)
         for _ in range(good_runs):
             self.run("flow", "start", "--wait", "bank/pricing", "-p", "missing=0")
         run = self.run("trigger", "fire", "bank/pricing").split()[0]
-        eventually(lambda: json.loads(self.run("task", "--json", run))["state"] == "FAILED", "the failed run")
+        eventually(lambda: json.loads(self.run("task", "--json", run))["state"] == "FAILED", "the failed run",
+                   pause=0.5)
 
     def kill_worker(self) -> None:
         self.nodes[-1].kill()
-        eventually(lambda: "down" in self.run("nodes"), "a node that is down")
+        eventually(lambda: "down" in self.run("nodes"), "a node that is down", pause=1)
 
-    def fill(self, hostile=True):
+    def fill(self, hostile=True, request_interval=0.08):
         """Starts work, some of which fails.
 
         With *hostile*, a task has markup and control characters in its name and output.
@@ -122,12 +128,12 @@ class Demonstration:
                      "\x1b[31mred\x1b[0m", '"><script>alert(2)</script>')
         for day in range(21, 24):
             self.run("flow", "start", "bank/nightly", "-p", f"day=2026-12-{day}")
-        threading.Thread(target=self.use_services, daemon=True).start()
+        threading.Thread(target=self.use_services, args=[request_interval], daemon=True).start()
 
-    def use_services(self):
-        """Sends the services several requests a second, so that one wears out."""
+    def use_services(self, interval):
+        """Sends the services a request every *interval* seconds, so that one wears out."""
         link, number = None, 0
-        while not self.over.wait(0.08):
+        while not self.over.wait(interval):
             method, path = REQUESTS[number % len(REQUESTS)]
             number += 1
             try:
