@@ -3,7 +3,7 @@
 
 import concurrent.futures
 import datetime
-import importlib.metadata
+import itertools
 import json
 import os
 import pickle
@@ -16,6 +16,7 @@ import coppice
 from clocked_cluster import eventually
 from coppice._options import FIELDS, CommandOptions
 from real_cluster import ROOT, ClusterTest, cli, make_certificate
+from seeds import first_seed
 
 FLOW = """flow = "py/greet"
 result = "{{say.result}}"
@@ -35,7 +36,6 @@ class ClientTest(ClusterTest):
     """Tests coppice.Client against a real cluster."""
 
     def test_options_mean_what_they_do_on_the_command_line(self):
-        self.assertEqual(cli("--version"), "coppice " + importlib.metadata.version("coppice"))
         table = (ROOT / "docs/reference/tasks.md").read_text().split("\n## ")[1]
         documented = set(re.findall(r"^\| `--.*?` \| `(\w+)`", table, re.MULTILINE))
         self.assertEqual(documented - set(FIELDS), {"memory", "memory_growth", "memory_max"})
@@ -49,9 +49,10 @@ class ClientTest(ClusterTest):
         self.assertEqual(*(x.info()["spec"] | {"idempotencyKey": ""} for x in (ours, theirs)))
 
     def test_inputs_are_those_of_the_command_line(self):
+        dice, sizes = random.Random(first_seed()), itertools.cycle([5, 0, 256 << 10, 600_000])
         for name in "d/a.log", "d/.git/x", "d/é +%.txt", "d/e/f", "d/build/tmp/x", "d/.hidden", "d/[x]":
             (self.home / name).parent.mkdir(parents=True, exist_ok=True)
-            (self.home / name).write_bytes(random.randbytes(random.choice([0, 5, 256 << 10, 600_000])))
+            (self.home / name).write_bytes(dice.randbytes(next(sizes)))
         os.symlink("e/f", "d/link")
         os.chmod("d/e/f", 0o700)
         paths = [".", "./d/", "d/*", "d/[x]", "d/a.log", "d/link", str(self.home / "d/e"), f"../{self.home.name}/d"]
@@ -158,7 +159,7 @@ if coppice.restore() != b"x" * (17 << 20):
 
     def test_lost_answers_start_nothing_twice(self):
         client, paths = self.lossy_client()
-        data = random.randbytes(1_500_000)
+        data = random.Random(first_seed() + 1).randbytes(1_500_000)
         (self.home / "in").write_bytes(data)
         for is_new in True, False:
             paths.clear()

@@ -9,15 +9,19 @@ import signal
 import subprocess
 import sys
 import time
+import unittest.mock
 
 import coppice
 import joblib
 import numpy
 from clocked_cluster import PATIENCE, eventually
+from coppice._calls import series
 from real_cluster import ClusterTest, cli
 
 SWEEP = """
 import coppice, dataclasses, os, sys, time
+from coppice._calls import series
+series.PROBE_SECONDS = 600
 @dataclasses.dataclass
 class Setting:
     number: int
@@ -39,6 +43,8 @@ class ExecutorTest(ClusterTest):
     def pool(self, **options):
         return self.enterContext(coppice.Executor(python=sys.executable, **options))
 
+    # The calls must count as short on a busy machine too.
+    @unittest.mock.patch.multiple(series, LONG_SECONDS=PATIENCE, PROBE_SECONDS=PATIENCE, MIN_LOAD_SECONDS=PATIENCE)
     def test_any_value_travels_and_short_calls_share_a_process(self):
         pool, array = self.pool(), numpy.ones(100_000, "float32")
         got = list(pool.map(lambda x, own: (os.getpid(), own.__iadd__(x)), range(60), [array] * 60))

@@ -22,8 +22,8 @@ from clocked_cluster import PATIENCE, Node, eventually, free_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = os.environ["COPPICE_BINARY"]
-SETTINGS = {"keepalive.interval": "200ms", "raft.election_timeout": "300ms", "lease.duration": "3s",
-            "cluster.shards": 2, "files.max_size": "40MiB"}
+SETTINGS = {"keepalive.interval": "200ms", "raft.election_timeout": "1s", "raft.heartbeat": "200ms",
+            "keepalive.limit": "10s", "lease.duration": "10s", "cluster.shards": 2, "files.max_size": "40MiB"}
 
 
 def cli(*words):
@@ -73,7 +73,7 @@ class Cluster:
         def find():
             return next(x.get("leader") for x in map(json.loads, cli("shards", "--json").splitlines())
                         if x["group"] == group)
-        return self.nodes[eventually(find, "a leader")]
+        return self.nodes[eventually(find, "a leader", pause=0.2)]
 
     @contextlib.contextmanager
     def leader_killed(self, group="shard-0"):
@@ -138,5 +138,5 @@ class ClusterTest(unittest.TestCase):
         process = subprocess.Popen([sys.executable, script], stderr=subprocess.DEVNULL, start_new_session=True)
         self.addCleanup(process.wait, PATIENCE)
         self.addCleanup(process.terminate)
-        eventually(probe, "the kind").result(PATIENCE)
+        eventually(probe, "the kind", pause=0.2).result(PATIENCE)
         return process

@@ -32,7 +32,7 @@ def fail(how):
 @worker.task("hold-gil")
 def hold_gil(file):
     append_line(file, "start")
-    ctypes.PyDLL(None).sleep(5)
+    ctypes.PyDLL(None).sleep(17)  # Longer than a lease.
 
 
 @worker.task("stubborn", timeout="200ms")
@@ -49,7 +49,7 @@ def wait(file):
         try:
             append_line(file, f"{os.getppid()} {child.pid}")
             while os.path.exists(file):
-                time.sleep(0.02)
+                time.sleep(0.1)
         except coppice.Stopped:
             append_line(file, "stopped")
             raise
