@@ -20,7 +20,16 @@ sys.path.append(str(ROOT / "tests/process/trials"))
 from clocked_cluster import PATIENCE, Node  # noqa: E402
 
 # Replacements that shorten the examples, which are slow to give a person time to type.
-SPEEDUPS = {"sleep 1 ": "sleep 0.1 ", "sleep(1)": "sleep(0.1)", "seq 10000000": "seq 1000000"}
+SPEEDUPS = {
+    # Only the first attempt, which the reader interrupts, is slow.
+    "sleep 1 ": '[ "$COPPICE_ATTEMPT" != 1 ] || sleep 1 ',
+    "sleep(1)": "sleep(__import__('os').environ['COPPICE_ATTEMPT'] == '1')",
+    # xz has little to do, but its task runs until the reader has killed the node.
+    "seq 10000000": "seq 100000",
+    "-- xz ": """-- sh -c 'until [ -e "$0" ]; do sleep 0.2; done; exec "$@"' "$PWD/killed" xz """,
+    "-x coppice-node": "-x coppice-node && touch killed && coppice nodes --patience=60s >/dev/null",
+    "range(30_000_000)": "range(3_000_000)",
+}
 # pip downloads nothing, and takes Debian's numpy as installed.
 OFFLINE_PIP = ["PIP_NO_INDEX=1", "PYTHONPATH=/usr/lib/python3/dist-packages"]
 
@@ -41,7 +50,7 @@ class Reader:
         self.gateway = f"127.0.0.1:{next(ports)}"
         self.node = Node(binary, folder, "single", next(ports), {
             "node.roles": "manager,worker,gateway", "worker.slots": 2, "http.listen": self.gateway,
-            "http.dashboard": "none"})
+            "http.dashboard": "none", "keepalive.limit": "30s", "lease.duration": "1m"})
         self.node.fakes_time = False
         path = f"{binary.parent}:/usr/bin:/bin"
         self.node.prefix = ["env", f"PATH={path}", f"HOME={folder}", *OFFLINE_PIP]
@@ -58,6 +67,7 @@ class Reader:
     def check(self, command, shown="…"):
         deadline = time.monotonic() + (PATIENCE if command.endswith("# a moment later") else 0)
         code = 1 if command.endswith("# exits with 1") else 0
+        delay = 0.1
         while True:
             done = subprocess.run(["bash", "-o", "pipefail", "-c", command], cwd=self.home, env=self.environment,
                                   stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
@@ -66,7 +76,8 @@ class Reader:
                 return done.stdout
             assert time.monotonic() < deadline, (
                 f"$ {command}\nexits with {done.returncode}, and prints:\n{done.stdout}\nThe page shows:\n{shown}")
-            time.sleep(0.1)
+            time.sleep(delay)
+            delay = min(2 * delay, 1)
 
     def follow(self, page):
         """Writes the files and runs the commands of a page. Returns the commands."""

@@ -29,7 +29,7 @@ def run(binary, folder):
     pages = [pathlib.Path(name) for name in sys.argv[2:]] or [ROOT / "README.md", *guides]
     ports = free_ports()
     readers = [Reader(binary, folder / page.stem, ports) for page in pages]
-    with concurrent.futures.ThreadPoolExecutor(len(pages)) as pool:
+    with concurrent.futures.ThreadPoolExecutor(3) as pool:
         return all(list(pool.map(follow, readers, pages)))
 
 

@@ -19,7 +19,7 @@ from clocked_cluster import SKIPPED, Node, free_ports  # noqa: E402
 
 USAGE_SCRIPT = """import { list, run } from "./client.mjs";
 const url = process.argv[1];
-while (!(await fetch(url + "/readyz")).ok);
+while (!(await fetch(url + "/readyz").catch(() => null))?.ok) await new Promise((go) => setTimeout(go, 100));
 const task = await run(url, ["sh", "-c", "sleep 0.3; echo result 42 >&$COPPICE_PROGRESS_FD"]);
 console.log(task.result, (await list(url, task.state)).some((x) => x.id === task.id));"""
 
@@ -38,7 +38,7 @@ def main(binary, description, modules, folder):
     (folder / "node_modules").symlink_to(modules / "node_modules")
     run("node_modules/.bin/openapi-typescript", description, "-o", "coppice.d.ts")
     (folder / "tsconfig.json").write_text('{"compilerOptions": {"strict": true, "module": "nodenext", "types": []}}')
-    run("node_modules/.bin/tsc")
+    run("node_modules/.bin/tsc", "--skipDefaultLibCheck")
     ports = free_ports()
     http = f"127.0.0.1:{next(ports)}"
     node = Node(binary, folder, "a", next(ports), {"node.roles": "manager,worker,gateway", "http.listen": http,
