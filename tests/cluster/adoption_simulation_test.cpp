@@ -13,7 +13,6 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/query/task_query.hpp"
 #include "tests/cluster/lots.hpp"
-#include "tests/cluster/seed_count.hpp"
 #include "tests/cluster/simulated_group.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
@@ -384,7 +383,7 @@ private:
 
 CAF_TEST(each command ends once and no lease is left whatever happens) {
   size_t moved = 0;
-  for (auto seed : test::seeds(test::seed_count(400))) {
+  for (auto seed : test::slow_seeds(400)) {
     try {
       moved += adoption_world{seed, seed % 2 == 0}.run();
     } catch (const violation& x) {

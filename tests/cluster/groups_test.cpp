@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "tests/cluster/cluster_chaos.hpp"
-#include "tests/cluster/seed_count.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -18,7 +17,7 @@ test::cluster_chaos_result run_one(uint32_t seed, uint64_t newcomers) {
 /// Runs chaos with many seeds; `COPPICE_SEED=<n>` replays one.
 void run_chaos(uint32_t seeds, uint64_t newcomers = 0) {
   test::cluster_chaos_result all;
-  for (auto seed : test::seeds(test::seed_count(seeds))) {
+  for (auto seed : test::slow_seeds(seeds)) {
     auto x = run_one(seed, newcomers);
     all.answered += x.answered;
     all.moved += x.moved;

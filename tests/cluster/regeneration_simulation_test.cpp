@@ -9,8 +9,8 @@
 #include "runtime/health/regeneration/regeneration_steps.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
-#include "tests/cluster/seed_count.hpp"
 #include "tests/storage/machine.hpp"
+#include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -225,7 +225,7 @@ private:
 CAF_TEST(whatever is killed a regeneration goes on and has an end) {
   size_t begun = 0;
   std::map<proto::RegenerationEnd, size_t> ends;
-  for (uint64_t seed = 1; seed <= seed_count(200); ++seed) {
+  for (auto seed : slow_seeds(200)) {
     CAF_MESSAGE("seed " << seed);
     world x{seed};
     x.run(600, true);

@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "tests/cluster/chaos.hpp"
-#include "tests/cluster/seed_count.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -18,7 +17,7 @@ void run_chaos(uint64_t members, uint32_t seeds, uint64_t newcomers = 0,
   size_t installs = 0;
   size_t changes = 0;
   test::milliseconds longest{0};
-  for (auto seed : test::seeds(test::seed_count(seeds))) {
+  for (auto seed : test::slow_seeds(seeds)) {
     test::chaos aut{seed, members, newcomers, restless};
     if (rots)
       aut.rot();

@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "tests/cluster/lots.hpp"
-#include "tests/cluster/seed_count.hpp"
 #include "tests/cluster/simulated_group.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
@@ -259,7 +258,7 @@ private:
 } // namespace
 
 CAF_TEST(a job ends as if nothing had happened whatever happens) {
-  for (auto seed : test::seeds(test::seed_count(400))) {
+  for (auto seed : test::slow_seeds(400)) {
     try {
       auto quiet = split_world{seed, false}.run();
       auto wild = split_world{seed, true}.run();

@@ -1,7 +1,6 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "tests/cluster/seed_count.hpp"
 #include "tests/cluster/world.hpp"
 #include "tests/support/seeds.hpp"
 
@@ -57,7 +56,7 @@ struct group : test::world {
 } // namespace
 
 CAF_TEST(a leader that was cut off answers no read when a voter restarts) {
-  for (auto seed : test::seeds(test::seed_count(200))) {
+  for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("COPPICE_SEED=" << seed);
     group aut{seed};
     auto& old = aut.leader();
@@ -100,7 +99,7 @@ CAF_TEST(a leader that was cut off answers no read when a voter restarts) {
 }
 
 CAF_TEST(the lead is handed over without an election timeout) {
-  for (auto seed : test::seeds(test::seed_count(100))) {
+  for (auto seed : test::slow_seeds(100)) {
     CAF_MESSAGE("COPPICE_SEED=" << seed);
     group aut{seed};
     auto& old = aut.leader();
@@ -117,7 +116,7 @@ CAF_TEST(the lead is handed over without an election timeout) {
 }
 
 CAF_TEST(a follower that the log no longer reaches gets the tables) {
-  for (auto seed : test::seeds(test::seed_count(100))) {
+  for (auto seed : test::slow_seeds(100)) {
     CAF_MESSAGE("COPPICE_SEED=" << seed);
     group aut{seed, 0};
     auto& leader = aut.leader();
@@ -142,7 +141,7 @@ CAF_TEST(a follower that the log no longer reaches gets the tables) {
 }
 
 CAF_TEST(a newcomer is taken in and the leader leaves after it handed over) {
-  for (auto seed : test::seeds(test::seed_count(100))) {
+  for (auto seed : test::slow_seeds(100)) {
     CAF_MESSAGE("COPPICE_SEED=" << seed);
     group aut{seed, 0, 1};
     auto& old = aut.leader();
@@ -195,7 +194,7 @@ CAF_TEST(members change one by one and only by a proved leader) {
 }
 
 CAF_TEST(followers that lose their link to a dead leader elect another early) {
-  for (auto seed : test::seeds(test::seed_count(200))) {
+  for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("COPPICE_SEED=" << seed);
     group aut{seed};
     auto& old = aut.leader();
@@ -215,7 +214,7 @@ CAF_TEST(followers that lose their link to a dead leader elect another early) {
 }
 
 CAF_TEST(false alarms depose no leader) {
-  for (auto seed : test::seeds(test::seed_count(200))) {
+  for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("COPPICE_SEED=" << seed);
     group aut{seed};
     auto& leader = aut.leader();

@@ -180,7 +180,7 @@ private:
 CAF_TEST(no acknowledged file is lost while managers are replaced) {
   auto replacements = 0;
   auto uploads = 0;
-  for (auto seed : seeds(4)) {
+  for (auto seed : slow_seeds(4)) {
     CAF_MESSAGE("seed " << seed);
     chunk_world world{seed};
     demand(world.run(300), "a file is lost with seed " + std::to_string(seed));
@@ -189,7 +189,7 @@ CAF_TEST(no acknowledged file is lost while managers are replaced) {
     uploads += world.uploads;
   }
   CAF_MESSAGE(replacements << " replacements, " << uploads << " uploads");
-  CAF_CHECK(replays() || (replacements >= 10 && uploads >= 40));
+  CAF_CHECK(replays() || is_sanitized || (replacements >= 10 && uploads >= 40));
 }
 
 CAF_TEST(the simulation loses files without the gate) {

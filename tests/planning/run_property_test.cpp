@@ -409,7 +409,7 @@ private:
 } // namespace
 
 CAF_TEST(the order in which jobs end makes no difference) {
-  for (auto seed : test::seeds(150)) {
+  for (auto seed : test::slow_seeds(150)) {
     world first{seed, seed};
     first.finish_all();
     world second{seed, seed + 1};
@@ -430,7 +430,7 @@ CAF_TEST(the order in which jobs end makes no difference) {
 }
 
 CAF_TEST(a run ends whatever people and faults do) {
-  for (auto seed : test::seeds(300)) {
+  for (auto seed : test::slow_seeds(300)) {
     try {
       world{seed, seed}.finish_disturbed();
     } catch (const std::exception& x) {
@@ -440,7 +440,7 @@ CAF_TEST(a run ends whatever people and faults do) {
 }
 
 CAF_TEST(a retry runs what is not up to date and nothing else) {
-  for (auto seed : test::seeds(150)) {
+  for (auto seed : test::slow_seeds(150)) {
     world x{seed, seed};
     x.finish_all();
     if (!x.has_failed())

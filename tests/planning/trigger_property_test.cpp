@@ -245,7 +245,7 @@ private:
 } // namespace
 
 CAF_TEST(each time of a trigger starts once or was missed) {
-  for (auto seed : seeds(300)) {
+  for (auto seed : slow_seeds(300)) {
     try {
       world x{seed};
       x.run(60);

@@ -5,11 +5,18 @@
 
 #include <cstdint>
 #include <cstdlib>
+#include <numeric>
 #include <random>
 #include <string>
 #include <vector>
 
 namespace coppice::test {
+
+#if defined(COPPICE_SANITIZE_ADDRESS) || defined(COPPICE_SANITIZE_THREAD)
+inline constexpr auto is_sanitized = true;
+#else
+inline constexpr auto is_sanitized = false;
+#endif
 
 /// Returns whether a test replays the one seed in the environment variable
 /// `COPPICE_SEED`. What holds for many seeds need not hold for one.
@@ -17,24 +24,30 @@ inline bool replays() {
   return std::getenv("COPPICE_SEED") != nullptr;
 }
 
-/// Returns the value of the environment variable `COPPICE_SEEDS`, or else *n*.
-inline uint32_t requested_seed_count(uint32_t n) {
-  auto* text = std::getenv("COPPICE_SEEDS");
-  return text ? static_cast<uint32_t>(std::stoul(text)) : n;
+/// Returns the number in the environment variable *name*, or else *fallback*.
+inline uint32_t number_from(const char* name, uint32_t fallback) {
+  auto* text = std::getenv(name);
+  return text ? static_cast<uint32_t>(std::stoul(text)) : fallback;
 }
 
-/// Returns *n* seeds for a random test: 1 to n - 1 and a fresh one, or only the
-/// one in the environment variable `COPPICE_SEED`, to replay a failure.
-/// `COPPICE_SEEDS` replaces *n*.
+/// Returns the seed of a test that has only one: `COPPICE_SEED`, or else
+/// `COPPICE_FIRST_SEED`, which scripts/soak draws, or else 1.
+inline uint32_t first_seed() {
+  return number_from("COPPICE_SEED", number_from("COPPICE_FIRST_SEED", 1));
+}
+
+/// Returns *n* consecutive seeds, beginning with `first_seed()`.
+/// `COPPICE_SEEDS` replaces *n*, and a replay has only one seed.
 inline std::vector<uint32_t> seeds(uint32_t n) {
-  if (auto* text = std::getenv("COPPICE_SEED"))
-    return {static_cast<uint32_t>(std::stoul(text))};
-  n = requested_seed_count(n);
-  std::vector<uint32_t> result;
-  for (uint32_t i = 1; i < n; ++i)
-    result.push_back(i);
-  result.push_back(std::random_device{}());
+  std::vector<uint32_t> result(replays() ? 1 : number_from("COPPICE_SEEDS", n));
+  std::iota(result.begin(), result.end(), first_seed());
   return result;
+}
+
+/// Like `seeds`, for a test that takes long: under a sanitizer it gets only a
+/// twentieth of them.
+inline std::vector<uint32_t> slow_seeds(uint32_t n) {
+  return seeds(is_sanitized ? n / 20 + 1 : n);
 }
 
 } // namespace coppice::test

@@ -20,7 +20,6 @@
 // 9. No attempt takes over the files of a command that has failed by itself, or
 //    a success that did not happen.
 
-#include "tests/cluster/seed_count.hpp"
 #include "tests/cluster/worker/scenario.hpp"
 #include "tests/support/seeds.hpp"
 
@@ -35,7 +34,7 @@ using namespace coppice;
 
 CAF_TEST(a worker keeps its rules whatever happens) {
   std::map<std::string, uint64_t> counts;
-  auto seeds = test::seeds(test::seed_count(500));
+  auto seeds = test::slow_seeds(500);
   // These seeds hit a case that only one seed in thousands does: an assignment
   // is rejected between a command's attempt and the attempt that takes it over.
   if (!test::replays())

@@ -273,7 +273,7 @@ struct model {
 } // namespace
 
 CAF_TEST(random input leads to the picks that the rules allow) {
-  for (auto seed : test::seeds(300)) { // COPPICE_SEED=<n> replays one.
+  for (auto seed : test::slow_seeds(300)) { // COPPICE_SEED=<n> replays one.
     CAF_MESSAGE("seed " << seed);
     model x{seed};
     for (auto step = 0; step < 1'000; ++step)
@@ -283,7 +283,7 @@ CAF_TEST(random input leads to the picks that the rules allow) {
 }
 
 CAF_TEST(products with work differ by one task at most) {
-  for (auto seed : test::seeds(200)) {
+  for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("seed " << seed);
     std::minstd_rand rng{seed};
     dispatcher aut;
@@ -321,7 +321,7 @@ CAF_TEST(products with work differ by one task at most) {
 }
 
 CAF_TEST(a product with many classes gets no larger share) {
-  for (auto seed : test::seeds(100)) {
+  for (auto seed : test::slow_seeds(100)) {
     CAF_MESSAGE("seed " << seed);
     std::minstd_rand rng{seed};
     dispatcher aut;

@@ -284,7 +284,7 @@ CAF_TEST(a term begins without room for the entries in the file) {
 CAF_TEST(a log has the same entries with and without its file) {
   fixture plain;
   CAF_REQUIRE(aut->use_wal());
-  auto seed = test::seeds(1).front();
+  auto seed = test::first_seed();
   CAF_MESSAGE("seed " << seed);
   std::mt19937 rng{seed};
   for (uint64_t term = 1; term <= 600; ++term) {

@@ -147,7 +147,7 @@ CAF_TEST(whatever LMDB writes is whole) {
 
 CAF_TEST(a flipped bit is found or changes nothing) {
   open();
-  std::mt19937 rng{test::seeds(1).back()};
+  std::mt19937 rng{test::first_seed()};
   for (auto i = 0; i < 3; ++i)
     churn(rng, 150);
   env.reset();
@@ -238,7 +238,7 @@ CAF_TEST(rows get checksums in steps between writes and restarts) {
   fill(900, 4'000);
   CAF_CHECK(!env->add_checksums().value());
   CAF_REQUIRE(env->raise_format(with_checksums));
-  std::mt19937 rng{test::seeds(1).back()};
+  std::mt19937 rng{test::first_seed()};
   auto steps = 0;
   do {
     CAF_CHECK(!check().has_checksums);
@@ -288,7 +288,7 @@ CAF_TEST(checks and compactions lose no write and see no damage) {
       if (!env->check({}) || !env->compact())
         ++failures;
   }};
-  std::mt19937 rng{test::seeds(1).back()};
+  std::mt19937 rng{test::first_seed()};
   for (auto i = 0; i < 150; ++i) {
     churn(rng, 20);
     if (i % 10 == 0 && read_all().value() != model)

@@ -1,8 +1,8 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "tests/cluster/seed_count.hpp"
 #include "tests/storage/state_machine/deploy_world.hpp"
+#include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -318,7 +318,7 @@ CAF_TEST(a host belongs to one service) {
 }
 
 CAF_TEST(whatever happens the last good spec runs in the end) {
-  for (uint32_t seed = 1; seed <= seed_count(100); ++seed) {
+  for (auto seed : slow_seeds(100)) {
     fixture x;
     std::minstd_rand rng{seed};
     auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };

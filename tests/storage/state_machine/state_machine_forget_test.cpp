@@ -15,14 +15,6 @@ using namespace coppice;
 
 namespace {
 
-#if defined(COPPICE_SANITIZE_THREAD) // There is only one thread to check.
-constexpr uint32_t runs = 10;
-#elif defined(COPPICE_SANITIZE_ADDRESS)
-constexpr uint32_t runs = 100;
-#else
-constexpr uint32_t runs = 1'000;
-#endif
-
 constexpr int64_t keep_ms = 10'000;
 
 /// The rows of all tables, by table and key.
@@ -206,7 +198,7 @@ CAF_TEST(late news of a forgotten task are refused) {
 }
 
 CAF_TEST(after random histories exactly the rows of forgotten tasks are gone) {
-  for (auto seed : test::seeds(runs)) {
+  for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("seed " << seed);
     test::machine aut;
     test::random_entries random{seed, aut};

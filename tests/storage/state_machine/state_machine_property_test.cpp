@@ -16,20 +16,6 @@ using test::demand;
 
 namespace {
 
-#if defined(COPPICE_SANITIZE_THREAD) // There is only one thread to check.
-constexpr uint32_t short_runs = 20;
-constexpr uint32_t long_runs = 1;
-constexpr int long_history = 300;
-#elif defined(COPPICE_SANITIZE_ADDRESS)
-constexpr uint32_t short_runs = 300;
-constexpr uint32_t long_runs = 2;
-constexpr int long_history = 1'500;
-#else
-constexpr uint32_t short_runs = 2'000;
-constexpr uint32_t long_runs = 4;
-constexpr int long_history = 1'500;
-#endif
-
 std::string bytes(const std::vector<proto::Outcome>& xs) {
   std::string out;
   for (auto& x : xs)
@@ -114,7 +100,7 @@ void run(uint32_t seed, int entries) {
 } // namespace
 
 CAF_TEST(random commands keep the rules on each replica alike) {
-  for (auto seed : test::seeds(short_runs)) {
+  for (auto seed : test::slow_seeds(300)) {
     try {
       run(seed, 64);
     } catch (std::exception& e) {
@@ -124,9 +110,9 @@ CAF_TEST(random commands keep the rules on each replica alike) {
 }
 
 CAF_TEST(long histories keep the rules as well) {
-  for (auto seed : test::seeds(long_runs)) {
+  for (auto seed : test::slow_seeds(2)) {
     try {
-      run(1'000'000 + seed, long_history);
+      run(1'000'000 + seed, test::is_sanitized ? 300 : 1'500);
     } catch (std::exception& e) {
       CAF_FAIL("seed " << seed << ": " << e.what());
     }

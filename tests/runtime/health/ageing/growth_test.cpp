@@ -4,11 +4,13 @@
 #include "runtime/health/ageing/growth.hpp"
 
 #include "tests/support/ageing_curves.hpp"
+#include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
 
 #include <limits>
 #include <random>
+#include <vector>
 
 using namespace coppice;
 using namespace coppice::test;
@@ -20,7 +22,8 @@ constexpr auto hour = 3'600.0;
 
 /// Detection depends on chance; `scripts/soak ageing` measures how often it
 /// succeeds. Fixed seeds make the tests deterministic.
-constexpr uint32_t fixed_seeds[] = {1, 2, 3, 4, 5, 6};
+const auto fixed_seeds
+  = is_sanitized ? std::vector{1u} : std::vector{1u, 2u, 3u, 4u, 5u, 6u};
 
 /// Adds a sample every ten seconds from *from* to *to*, in hours.
 template <class F>
