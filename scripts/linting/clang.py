@@ -95,7 +95,7 @@ def compatible_groups(units: list[Unit]) -> list[list[Unit]]:
 
 def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
     """Runs clang-tidy on the units and returns its findings."""
-    found = run(["clang-tidy", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
+    found = run(["clang-tidy-22", "--quiet", "--config-file=.clang-tidy", "{}", "--", "-w"], units)
     if len(units) > 1:
         # Concatenation may have caused the unused aliases, so their files are checked again separately.
         again = [x for x in units if any(path == x.path and UNUSED_ALIAS in text for path, text in found)]

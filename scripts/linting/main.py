@@ -11,18 +11,23 @@ import other_languages
 
 # The last commit before linting was introduced. Code that already existed in it is not checked.
 BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
+# A commit that has passed CI. Files that have not changed since then are not checked again.
+PASSED = "62f0375f6848eeefb48758c598170b89d0bcd839"
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/lint")
-    parser.add_argument("commit", nargs="?", default=BASE)
-    parser.add_argument("--all", action="store_true")
-    parser.add_argument("--alone", action="store_true")
+    parser.add_argument("commit", nargs="?", default=PASSED, help="checks the files that differ from this commit")
+    parser.add_argument("--base", default=BASE, metavar="COMMIT", help="exempts the code that is in this commit")
+    parser.add_argument("--full", action="store_true", help="checks all code that is not exempt")
+    parser.add_argument("--all", action="store_true", help="the same, and clang-tidy on exempt code")
+    parser.add_argument("--alone", action="store_true", help="also compiles each C++ file alone")
     given = parser.parse_args()
-    changed = changes.since(given.commit)
+    new_code = changes.since(given.base)
+    changed = new_code if given.full or given.all else changes.since(given.commit)
     files = changes.all_files()
     count = 0
-    for finding in other_languages.findings(changed, files):
+    for finding in other_languages.findings(new_code, set(changed), files):
         print(finding, flush=True)
         count += 1
     cpp = files if given.all else [path for path, x in changed.items() if clang.has_code_changes(x)]

@@ -52,22 +52,24 @@ def run(tool: list[str], paths: list[str], changed: dict[str, Change]) -> list[s
             if (change := changed.get(x[1])) and (change.is_new or int(x[2]) in change.added)]
 
 
-def findings(changed: dict[str, Change], files: list[str]) -> Iterator[str]:
-    """Yields the lint findings for the changed files that are not C++."""
+def findings(new_code: dict[str, Change], changed: set[str], files: list[str]) -> Iterator[str]:
+    """Yields the lint findings in the new code of the changed files that are not C++."""
     languages = {path: language_of(path) for path in files}
 
     def edited(language: str) -> list[str]:
-        return [path for path in changed if languages.get(path) == language]
+        return [path for path in new_code if path in changed and languages.get(path) == language]
 
-    def new_sources(language: str) -> list[str]:
-        return [path for path in edited(language) if changed[path].is_new and not path.startswith("tests/")]
+    def typed(language: str) -> list[str]:
+        return [path for path, x in new_code.items()
+                if x.is_new and languages.get(path) == language and not path.startswith("tests/")]
 
-    yield from run(SHELLCHECK, edited("shell"), changed)
-    yield from run(FLAKE8, edited("python"), changed)
-    # Folders may have modules of the same name.
-    for folder in sorted({os.path.dirname(path) for path in new_sources("python")}):
-        yield from run(MYPY, [path for path in new_sources("python") if os.path.dirname(path) == folder], changed)
-    # ESLint looks for its own modules beside its configuration.
-    shutil.copy("tests/browser/eslint.config.mjs", MODULES)
-    yield from run(ESLINT, edited("javascript"), changed)
-    yield from run(TSC, new_sources("javascript"), changed)
+    yield from run(SHELLCHECK, edited("shell"), new_code)
+    yield from run(FLAKE8, edited("python"), new_code)
+    # A changed signature can break the unchanged modules beside it. Folders may have modules of the same name.
+    for folder in sorted({os.path.dirname(path) for path in edited("python")}):
+        yield from run(MYPY, [path for path in typed("python") if os.path.dirname(path) == folder], new_code)
+    if edited("javascript"):
+        # ESLint looks for its own modules beside its configuration.
+        shutil.copy("tests/browser/eslint.config.mjs", MODULES)
+        yield from run(ESLINT, edited("javascript"), new_code)
+        yield from run(TSC, typed("javascript"), new_code)

@@ -53,6 +53,7 @@ class LintTest(unittest.TestCase):
         self.git("init")
         self.commit("2001-01-01")
         self.git("tag", "base")
+        self.passed = "base"
 
     def write(self, files):
         for name, text in files.items():
@@ -70,8 +71,9 @@ class LintTest(unittest.TestCase):
 
     def expect(self, *places, options=()):
         """Checks that the findings are in exactly these files, and returns the output."""
-        done = subprocess.run([sys.executable, ROOT / "scripts/linting/main.py", "base", *options], cwd=self.root,
-                              text=True, env={**os.environ, "XDG_CACHE_HOME": str(self.folder)}, capture_output=True)
+        command = [sys.executable, ROOT / "scripts/linting/main.py", self.passed, "--base=base", *options]
+        done = subprocess.run(command, cwd=self.root, env={**os.environ, "XDG_CACHE_HOME": str(self.folder)},
+                              capture_output=True, text=True)
         printed = done.stdout + done.stderr
         found = set(re.findall(r"^(?:/\S+/project/)?([\w./]+)(?:[:(]\d|$)", printed, re.MULTILINE))
         self.assertEqual(found, set(places), printed)
@@ -97,6 +99,21 @@ class LintTest(unittest.TestCase):
         printed = self.expect("a/early.cpp", "a/inner.hpp", "b/edited.cpp", "a/untracked.cpp", "not_built/x.cpp",
                               "tests/x_test.cpp")
         self.assertIn("b/edited.cpp:21:", printed)
+
+    def test_files_that_have_passed_are_checked_only_on_request(self):
+        self.write({"a/early.cpp": HALF("early"), "early": "#!/bin/sh\nls $1\n"})
+        self.commit("2002-01-01")
+        self.passed = "HEAD"
+        self.write({"a/late.cpp": HALF("late")})
+        self.expect("a/late.cpp")
+        self.expect("a/early.cpp", "a/late.cpp", "early", options=["--full"])
+
+    def test_types_are_still_checked_after_a_file_has_passed(self):
+        self.write({"one.py": "def f() -> None:\n    pass\n", "caller.py": "import one\none.f()\n"})
+        self.commit("2002-01-01")
+        self.passed = "HEAD"
+        (self.root / "one.py").write_text("def f(x) -> None:\n    pass\n")
+        self.expect("one.py", "caller.py")
 
     def test_a_missing_include_is_found_on_request(self):
         self.write({"a/x.cpp": '#include "a/old.hpp"\n', "a/y.cpp": "double y = half_old(1);\n"})
@@ -134,7 +151,7 @@ if __name__ == "__main__":
     if not MODULES.exists():
         print("SKIPPED: scripts/browser-modules has not run")
         sys.exit(77)
-    if "version 14." not in subprocess.check_output(["clang-tidy", "--version"], text=True):
+    if subprocess.check_output([ROOT / "scripts/debian-release"], text=True) != "12\n":
         print("SKIPPED: scripts/lint needs the tools of Debian 12")
         sys.exit(77)
     unittest.main()
