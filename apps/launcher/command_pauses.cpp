@@ -4,6 +4,7 @@
 #include "apps/launcher/command_pauses.hpp"
 
 #include "apps/launcher/process_tree.hpp"
+#include "runtime/os/boot_time.hpp"
 
 #include <signal.h>
 #include <unistd.h>
@@ -19,6 +20,11 @@ namespace {
 
 /// How long the launcher waits for processes to act on SIGSTOP.
 constexpr auto sigstop_timeout = std::chrono::milliseconds{300};
+
+/// The end of a pause waits for the same, but without blocking. A process that
+/// somebody else has continued never stops, so there is a limit.
+constexpr auto resume_retry_delay = std::chrono::milliseconds{5};
+constexpr auto max_resume_retries = 2'000;
 
 /// Waits until no process in *xs* is runnable, and removes each from *xs*.
 /// @returns False if a process is still runnable at *end*.
@@ -39,6 +45,7 @@ void command_pauses::begin(const proto::CommandRecord& x,
                            const process_owners& owners, launch_time until) {
   auto& to = all_[x.id()];
   to.until = until;
+  to.resume_retries = 0;
   to.group = x.pid();
   kill(-to.group, SIGSTOP);
   auto tops = owners.orphans_of(x.id());
@@ -62,25 +69,31 @@ void command_pauses::begin(const proto::CommandRecord& x,
 }
 
 void command_pauses::end(uint64_t id) {
-  auto x = all_.extract(id);
-  if (!x)
+  auto found = all_.find(id);
+  if (found == all_.end())
     return;
+  auto& x = found->second;
+  // If both signals reach the group during one fork, Linux gives the child only
+  // the SIGSTOP, and nothing would continue it.
+  if (std::ranges::any_of(x.processes, is_runnable)
+      && x.resume_retries++ < max_resume_retries) {
+    x.until = read_boot_time() + resume_retry_delay;
+    return;
+  }
   // Children first: a parent with job control must not find them stopped.
-  auto& processes = x.mapped().processes;
-  for (auto i = processes.rbegin(); i != processes.rend(); ++i)
+  for (auto i = x.processes.rbegin(); i != x.processes.rend(); ++i)
     kill(*i, SIGCONT);
-  kill(-x.mapped().group, SIGCONT);
+  kill(-x.group, SIGCONT);
+  all_.erase(found);
 }
 
 launch_time command_pauses::end_until(launch_time now) {
-  auto next = launch_time::max();
-  for (auto i = all_.begin(); i != all_.end();) {
-    auto& [id, x] = *i++;
-    if (x.until <= now)
+  for (auto i = all_.begin(); i != all_.end();)
+    if (auto& [id, x] = *i++; x.until <= now)
       end(id);
-    else
-      next = std::min(next, x.until);
-  }
+  auto next = launch_time::max();
+  for (auto& [id, x] : all_)
+    next = std::min(next, x.until);
   return next;
 }
 

@@ -20,7 +20,8 @@ public:
   void begin(const proto::CommandRecord& x, const process_owners& owners,
              launch_time until);
 
-  /// Resumes a command, if it is paused.
+  /// Resumes a command, if it is paused. If one of its processes has not
+  /// stopped yet, a later call of `end_until` does so.
   void end(uint64_t id);
 
   /// Ends the pauses whose time is up at *now*.
@@ -34,6 +35,8 @@ private:
     pid_t group = 0;
     /// The stopped processes, parents before their children.
     std::vector<pid_t> processes;
+    /// How often the end of the pause was put off.
+    int resume_retries = 0;
   };
 
   std::map<uint64_t, pause> all_;

@@ -116,8 +116,11 @@ unsigned long long start_time(pid_t pid) {
 }
 
 bool is_runnable(pid_t pid) {
-  auto text = read_all(proc_folder(pid) + "/stat");
-  return text.substr(text.rfind(')') + 1).starts_with(" R");
+  auto threads = proc_folder(pid) + "/task/";
+  return std::ranges::any_of(names_in(threads), [&threads](auto& id) {
+    auto text = read_all(threads + id + "/stat");
+    return text.substr(text.rfind(')') + 1).starts_with(" R");
+  });
 }
 
 void close_descriptors_but(std::initializer_list<int> kept) {

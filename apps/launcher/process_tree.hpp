@@ -54,7 +54,7 @@ std::optional<file_id> file_of(int fd);
 /// Returns what `prctl(PR_SET_NAME)` set for *pid*; empty if it is gone.
 std::string process_name(pid_t pid);
 
-/// Returns whether *pid* has a processor, or waits for one.
+/// Returns whether a thread of *pid* has a processor, or waits for one.
 bool is_runnable(pid_t pid);
 
 /// Returns when *pid* was started, in ticks since boot; 0 if it has ended. With

@@ -139,6 +139,26 @@ CAF_TEST(a pause ends on request and by itself and with the node) {
   CAF_CHECK(are_paused(false) && test::is_alive(parent));
 }
 
+CAF_TEST(a pause during a fork leaves no child stopped) {
+  // So much memory makes each fork longer than a pause.
+  start(shell(1, "exec python3 -c '\n"
+                 "import os, signal\n"
+                 "memory = bytes([1]) * 200_000_000\n"
+                 "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])\n"
+                 "for i in range(41):\n"
+                 "  os.write(3, b\"message %d\\n\" % i)\n"
+                 "  os.waitpid(os.fork() or os._exit(0), 0)\n"
+                 "  signal.sigwait([signal.SIGUSR1])'"));
+  parent = started().pid();
+  for (auto i = 0; i < 40; ++i) {
+    auto text = message();
+    CAF_REQUIRE(text == std::to_string(i));
+    pause(60'000);
+    pause(0);
+    kill(parent, SIGUSR1);
+  }
+}
+
 CAF_TEST(a shell with job control does not notice pauses) {
   auto x = shell(1, "exec bash -c 'set -m; sh -c \"echo message \\$\\$ >&3; "
                     "exec sleep 1000\"; exit 1'");
