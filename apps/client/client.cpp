@@ -27,6 +27,10 @@ constexpr dial_timeouts usual_dial{milliseconds{2'000}, milliseconds{2'000}};
 /// The same while there are managers that have not been tried.
 constexpr dial_timeouts first_dial{milliseconds{300}, milliseconds{500}};
 
+/// An attempt gets this long even at the end of the patience. Otherwise its
+/// timeout would hide why the earlier ones have failed.
+constexpr auto min_dial_time = milliseconds{500};
+
 /// Pauses between attempts, doubling from the first to the last.
 constexpr auto first_pause = milliseconds{50};
 constexpr auto last_pause = milliseconds{500};
@@ -98,7 +102,8 @@ struct client::impl {
   }
 
   result<> dial(time_point deadline) {
-    auto left = std::chrono::ceil<milliseconds>(deadline - clock::now());
+    auto left = std::max(
+      std::chrono::ceil<milliseconds>(deadline - clock::now()), min_dial_time);
     auto is_first = !options.others.empty() && misses <= options.others.size();
     auto limits = is_first ? first_dial : usual_dial;
     auto found = dial_node(

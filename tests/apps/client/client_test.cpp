@@ -121,25 +121,23 @@ error failure(client& x) {
 }
 
 /// Checks that a client gives up on *address* when its patience ends, and
-/// returns the errors of all its tries. The last try may have too little time
-/// left to find the cause.
-std::string errors_until_giving_up(const host_port& address) {
+/// returns its message.
+std::string error_of_giving_up(const host_port& address) {
   client_options options;
   options.address = address;
   options.persistence = options.answer = 10min;
-  std::string errors;
+  std::string text;
   auto begin = clock::now();
   {
     client x{options};
-    x.on_trouble([&errors](const error& why) { errors += why.message + '\n'; });
     auto why = failure(x);
     CAF_CHECK(why.code == ec::unreachable);
-    errors += why.message;
+    text = why.message;
   }
   // This includes the destructor. The soak sets the promised 5 s.
   auto limit = test::number_from("COPPICE_GIVE_UP_SECONDS", 60);
   CAF_CHECK(clock::now() - begin < std::chrono::seconds{limit});
-  return errors;
+  return text;
 }
 
 /// Publishes another actor of *node* as if it were a manager's DIRECTORY, and
@@ -191,25 +189,36 @@ CAF_TEST(a refusal is an answer) {
 
 CAF_TEST(nobody listens) {
   const test::reserved_port closed;
-  auto errors = errors_until_giving_up({"127.0.0.1", closed.number()});
-  CAF_CHECK(errors.find("nothing is listening") != std::string::npos);
+  auto text = error_of_giving_up({"127.0.0.1", closed.number()});
+  CAF_CHECK(text.find("nothing is listening") != std::string::npos);
   CAF_CHECK(client_options{}.patience < 5s);
 }
 
 CAF_TEST(a name that does not exist) {
-  errors_until_giving_up({"no-such-host.invalid", 1});
+  error_of_giving_up({"no-such-host.invalid", 1});
 }
 
 CAF_TEST(a server that accepts and says nothing) {
   rude_server server{""};
-  auto errors = errors_until_giving_up({"127.0.0.1", server.port()});
-  CAF_CHECK(errors.find("does not answer") != std::string::npos);
+  auto text = error_of_giving_up({"127.0.0.1", server.port()});
+  CAF_CHECK(text.find("does not answer") != std::string::npos);
 }
 
 CAF_TEST(a server that talks garbage) {
   rude_server server{"SSH-2.0-OpenSSH_9.2p1 Debian-2+deb12u2 and so on\r\n"};
-  auto errors = errors_until_giving_up({"127.0.0.1", server.port()});
-  CAF_CHECK(errors.find("not a Coppice manager") != std::string::npos);
+  auto text = error_of_giving_up({"127.0.0.1", server.port()});
+  CAF_CHECK(text.find("not a Coppice manager") != std::string::npos);
+}
+
+CAF_TEST(a dial at the end of the patience can succeed) {
+  fake_node node{always("n1")};
+  auto options = quick(node.port());
+  options.patience = 0s;
+  client x{options};
+  auto is_connected = false;
+  for (auto end = clock::now() + 30s; !is_connected && clock::now() < end;)
+    is_connected = x.connect().has_value();
+  CAF_CHECK(is_connected);
 }
 
 CAF_TEST(a node of another protocol version) {
