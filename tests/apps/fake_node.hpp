@@ -55,7 +55,9 @@ public:
                 std::vector<std::string>{protocol});
     system_ = std::make_unique<caf::actor_system>(config_);
     api_ = system_->spawn(fake_api, std::move(answer));
-    auto bound = system_->middleman().publish(api_, port, "127.0.0.1", true);
+    auto bound
+      = net::publish(*system_, caf::actor_cast<caf::strong_actor_ptr>(api_),
+                     system_->message_types(api_), "127.0.0.1", port);
     if (!bound)
       throw std::runtime_error("cannot publish");
     port_ = *bound;

@@ -95,7 +95,8 @@ struct fixture {
   }
 
   uint16_t publish(const directory_actor& x) {
-    auto port = manager.middleman().publish(x, 0, "127.0.0.1", true);
+    auto port = net::publish(manager, caf::actor_cast<caf::strong_actor_ptr>(x),
+                             manager.message_types(x), "127.0.0.1", 0);
     CAF_REQUIRE(port);
     return *port;
   }
@@ -223,7 +224,8 @@ CAF_TEST(an actor of another interface is no manager) {
       return {[](const proto::Request&) { return proto::Reply{}; }};
     },
     0);
-  auto port = manager.middleman().publish(api, 0, "127.0.0.1", true);
+  auto port = net::publish(manager, caf::actor_cast<caf::strong_actor_ptr>(api),
+                           manager.message_types(api), "127.0.0.1", 0);
   CAF_REQUIRE(port);
   start({*port});
   CAF_CHECK(!dial());
