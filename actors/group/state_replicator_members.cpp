@@ -327,10 +327,13 @@ void state_replicator_state::review_format(
   const std::vector<member_record>& members) {
   auto known = std::min(tables_format, is_cluster() ? options.newest_format()
                                                     : options.format);
+  // Only the cluster group waits for absent members: a manager that does not
+  // know its format cannot connect again.
   for (auto& x : members) {
-    auto to = peers.find(x.id);
-    if (x.id != options.raft.id)
-      known = to == peers.end() ? 0 : std::min(known, to->second.format);
+    if (auto to = peers.find(x.id); to != peers.end())
+      known = std::min(known, to->second.format);
+    else if (x.id != options.raft.id && is_cluster())
+      known = 0;
   }
   if (known <= format)
     return upgradable.reset();

@@ -15,8 +15,6 @@ class ManualTest(ClusterTest):
 
     def test_each_example_prints_what_it_says_after_the_death_of_a_leader(self):
         (self.home / "words.txt").write_text("pear\napple\nfig\n")
-        # The first upload creates the store of files, which does not finish while a manager is down.
-        self.client.run(["true"], input=__file__).result(PATIENCE)
         text = "".join((ROOT / "docs" / x).read_text() for x in ("reference/python.md", "guides/functions.md"))
         examples = re.findall(r"```python\n(.*?)```", text, re.DOTALL)
         self.assertGreater(len(examples), 3)
