@@ -145,6 +145,11 @@ result<> replica::receive(const peer_message& x, time_point now) {
       || (entries && !makes_sense(*entries)))
     return error{ec::protocol_violation, "member " + std::to_string(x.from)
                                            + " sent an invalid message"};
+  // libraft would treat the leader's state as a follower's, and corrupt memory.
+  if (entries && entries->term == term() && current_role() == role::leader)
+    return error{ec::protocol_violation,
+                 "member " + std::to_string(x.from)
+                   + " claims to lead in the term of this leader"};
   // Only a later leader may have made it cut those entries.
   if (entries && entries->term >= term() && entries->confirmed > last_index()) {
     has_lost_entries_ = true;

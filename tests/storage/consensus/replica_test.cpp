@@ -280,6 +280,18 @@ CAF_TEST(a vote leaves only after it is durable) {
   CAF_CHECK_EQUAL(disk.state().voted_for, 2u);
 }
 
+CAF_TEST(a leader refuses entries in its own term and yields to a later one) {
+  CAF_REQUIRE(start());
+  run();
+  CAF_REQUIRE(aut->ready_to_lead());
+  auto term = aut->term();
+  auto rival = aut->receive({2, 1, append_entries{term, {1, 1}, 0, {}}}, now);
+  CAF_CHECK(!rival && rival.error().code == ec::protocol_violation);
+  CAF_CHECK(aut->ready_to_lead());
+  CAF_CHECK(aut->receive({2, 1, append_entries{term + 1, {1, 1}, 0, {}}}, now));
+  CAF_CHECK(aut->current_role() == role::follower);
+}
+
 CAF_TEST(nonsense from a peer is refused and does no harm) {
   options.voters = {1, 2, 3};
   CAF_REQUIRE(start());

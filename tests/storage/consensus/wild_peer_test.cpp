@@ -8,6 +8,7 @@
 #include "runtime/invariant.hpp"
 #include "storage/consensus/replica.hpp"
 #include "tests/cluster/simulated_disk.hpp"
+#include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -130,7 +131,7 @@ struct fuzzed_replica {
 } // namespace
 
 CAF_TEST(a replica survives any messages) {
-  for (uint64_t seed = 1; seed <= 500; ++seed) {
+  for (auto seed : test::seeds(500)) {
     auto why = fuzzed_replica{seed}.run(200);
     if (!why.empty())
       CAF_MESSAGE("seed " << seed);
