@@ -146,8 +146,13 @@ void autonomy::begin() {
     throw std::runtime_error{"the cluster does not begin"};
   for (auto& x : world_.workers) {
     auto at_worker = test::connect(*x);
-    auto all = world_.cluster.nodes.size() + workers;
-    if (!test::eventually([&] { return nodes_of(*at_worker).size() == all; }))
+    auto all = options_.managers + workers;
+    auto knows_all = [&] {
+      proto::Request request;
+      request.mutable_nodes();
+      return test::ask(*at_worker, request).nodes().nodes_size() == all;
+    };
+    if (!test::eventually(knows_all))
       throw std::runtime_error{x->name() + " does not learn of all nodes"};
   }
   submit_tasks();
