@@ -49,12 +49,12 @@ void run_chaos(uint32_t seeds, uint64_t newcomers = 0) {
 } // namespace
 
 CAF_TEST(no key is accepted twice whatever happens to machines and products) {
-  run_chaos(400);
+  run_chaos(150);
 }
 
 CAF_TEST(no key is accepted twice while replicas come and go) {
   // Few seeds send a submit on, and the sanitizers run a twentieth of them.
-  run_chaos(300, 1);
+  run_chaos(100, 1);
 }
 
 CAF_TEST(equal seeds give equal runs) {

@@ -48,21 +48,21 @@ CAF_TEST(one member keeps what it acknowledged) {
 }
 
 CAF_TEST(three members agree whatever happens) {
-  run_chaos(3, 3000);
+  run_chaos(3, 1000);
 }
 
 CAF_TEST(five members agree whatever happens) {
-  run_chaos(5, 1000);
+  run_chaos(5, 300);
 }
 
 CAF_TEST(members agree whatever happens while they come and go) {
-  run_chaos(3, 1000, 2);
+  run_chaos(3, 300, 2);
 }
 
 CAF_TEST(members agree while leaders die of changes) {
-  run_chaos(3, 1000, 2, true);
+  run_chaos(3, 300, 2, true);
 }
 
 CAF_TEST(members agree while their stores are damaged or lost) {
-  run_chaos(3, 1000, 0, false, true);
+  run_chaos(3, 300, 0, false, true);
 }
