@@ -246,7 +246,7 @@ private:
 } // namespace
 
 CAF_TEST(no race loses a file that a row names and nothing is left at the end) {
-  for (auto seed : seeds(12)) {
+  for (auto seed : slow_seeds(12)) {
     CAF_MESSAGE("seed " << seed);
     collector_race world{seed};
     for (auto i = 0; i < 60; ++i)

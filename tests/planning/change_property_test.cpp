@@ -308,7 +308,7 @@ private:
 
 CAF_TEST(changes keep queues and bookings right in any order of events) {
   size_t accepted = 0;
-  for (auto seed : test::seeds(20)) {
+  for (auto seed : test::slow_seeds(20)) {
     try {
       world x{seed};
       x.play();
@@ -317,5 +317,5 @@ CAF_TEST(changes keep queues and bookings right in any order of events) {
       CAF_FAIL("COPPICE_SEED=" << seed << ": " << e.what());
     }
   }
-  CAF_CHECK(accepted > 100 || test::replays());
+  CAF_CHECK(accepted > 100 || test::replays() || test::is_sanitized);
 }

@@ -195,7 +195,7 @@ private:
 
 template <class F>
 void try_seeds(uint32_t count, F run) {
-  for (auto seed : seeds(count)) {
+  for (auto seed : slow_seeds(count)) {
     try {
       run(seed);
     } catch (const std::exception& why) {

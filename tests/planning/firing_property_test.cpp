@@ -105,7 +105,7 @@ private:
 } // namespace
 
 CAF_TEST(no firing is dropped at any limit) {
-  for (auto seed : seeds(120)) {
+  for (auto seed : slow_seeds(120)) {
     try {
       world{seed}.run();
     } catch (const std::exception& why) {

@@ -191,7 +191,7 @@ private:
 } // namespace
 
 CAF_TEST(runs keep to their limit and all get their turn) {
-  for (auto seed : test::seeds(100)) {
+  for (auto seed : test::slow_seeds(100)) {
     try {
       competing_runs{seed}.play();
     } catch (const std::exception& x) {

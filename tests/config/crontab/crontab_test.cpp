@@ -325,7 +325,7 @@ CAF_TEST(nothing breaks out of its comment or string) {
                    "HOME=",
                    "\xE2\x80\xA8",
                    std::string(1, '\0')};
-  for (auto seed : test::seeds(1'000)) {
+  for (auto seed : test::slow_seeds(1'000)) {
     std::minstd_rand rng{seed};
     std::string text = "@daily a\n";
     for (auto n = rng() % 60; n > 0; --n)

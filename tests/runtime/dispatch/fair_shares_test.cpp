@@ -139,7 +139,7 @@ CAF_TEST(a cap is reached and the rest goes to others) {
 }
 
 CAF_TEST(no product starves among floods) {
-  auto seeds = test::seeds(15);
+  auto seeds = test::slow_seeds(15);
   // With these, a product waits in two shards and needs a promotion in one.
   if (!test::replays())
     seeds.insert(seeds.end(), {642, 35'576, 2'662'750'181});
@@ -148,7 +148,7 @@ CAF_TEST(no product starves among floods) {
 }
 
 CAF_TEST(no product starves among floods with caps) {
-  for (auto seed : test::seeds(15))
+  for (auto seed : test::slow_seeds(15))
     require_no_starvation(seed, true);
 }
 
@@ -199,7 +199,7 @@ CAF_TEST(a product that waits in several shards gets its share) {
 }
 
 CAF_TEST(backlogs keep the slots busy however they are spread over shards) {
-  for (auto seed : test::seeds(15)) {
+  for (auto seed : test::slow_seeds(15)) {
     std::mt19937 rng{seed};
     auto below = [&](uint32_t n) { return static_cast<uint32_t>(rng() % n); };
     auto slots = 1 + below(8);

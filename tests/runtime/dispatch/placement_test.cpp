@@ -66,7 +66,7 @@ std::string wait_explanation(const resources& size, const resources& idle) {
 } // namespace
 
 CAF_TEST(no node or cap is overbooked and each task that fits them starts) {
-  for (auto seed : test::seeds(20)) {
+  for (auto seed : test::slow_seeds(20)) {
     CAF_MESSAGE("seed " << seed);
     std::mt19937 rng{seed};
     auto below = [&](size_t n) { return static_cast<uint32_t>(rng() % n); };

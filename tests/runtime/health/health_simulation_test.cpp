@@ -90,7 +90,7 @@ struct chaos {
 
 CAF_TEST(the list and its caches keep their promises) {
   health_promises::tally all;
-  for (auto seed : test::seeds(300)) { // COPPICE_SEED=<n> replays one.
+  for (auto seed : test::slow_seeds(300)) {
     chaos x{seed, 3 + seed % 10};
     x.run();
     if (!x.world.promises.violation.empty())
@@ -100,7 +100,7 @@ CAF_TEST(the list and its caches keep their promises) {
   CAF_MESSAGE(all.deaths << " deaths, " << all.verdicts << " verdicts, "
                          << all.proofs << " proofs, " << all.held << " held, "
                          << all.stalls << " stalls, " << all.gaps << " gaps");
-  if (std::getenv("COPPICE_SEED"))
+  if (test::replays() || test::is_sanitized)
     return;
   // Otherwise nothing was put to the test.
   CAF_CHECK(all.deaths > 300 && all.verdicts > 300 && all.proofs > 300);

@@ -146,7 +146,7 @@ struct model {
 } // namespace
 
 CAF_TEST(each silence is told when the plain rules say so) {
-  for (auto seed : test::seeds(100)) { // COPPICE_SEED=<n> replays one.
+  for (auto seed : test::slow_seeds(100)) {
     CAF_MESSAGE("seed " << seed);
     model x{seed};
     for (auto step = 0; step < 1'000; ++step)

@@ -249,7 +249,7 @@ struct model {
 } // namespace
 
 CAF_TEST(each clock ends when the plain rules say so and is told once) {
-  for (auto seed : test::seeds(200)) { // COPPICE_SEED=<n> replays one.
+  for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("seed " << seed);
     model x{seed};
     for (auto step = 0; step < 3'000; ++step)
@@ -258,7 +258,7 @@ CAF_TEST(each clock ends when the plain rules say so and is told once) {
 }
 
 CAF_TEST(a stall of any length blames nobody that reports in time) {
-  for (auto seed : test::seeds(300)) {
+  for (auto seed : test::slow_seeds(300)) {
     CAF_MESSAGE("seed " << seed);
     std::minstd_rand rng{seed};
     lease_book aut{limits};

@@ -384,7 +384,7 @@ CAF_TEST(a pool has its limit whoever leases) {
 CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST(whatever people do each piece succeeds once) {
-  for (auto seed : test::seeds(30)) {
+  for (auto seed : test::slow_seeds(30)) {
     try {
       crowd{seed}.run();
     } catch (std::exception& e) {

@@ -428,7 +428,7 @@ private:
 } // namespace
 
 CAF_TEST(random owners leave a journal of what was accepted) {
-  for (auto seed : seeds(60)) {
+  for (auto seed : slow_seeds(60)) {
     try {
       journal_trial{seed}.run(150);
     } catch (std::exception& e) {

@@ -152,7 +152,7 @@ struct fixture {
 CAF_TEST_FIXTURE_SCOPE(table_view_tests, fixture)
 
 CAF_TEST(three layers look like one map under random changes) {
-  for (auto seed : test::seeds(1'000)) {
+  for (auto seed : test::slow_seeds(1'000)) {
     CAF_MESSAGE("seed " << seed);
     std::minstd_rand rng{seed};
     clear();

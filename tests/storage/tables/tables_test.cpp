@@ -257,7 +257,7 @@ CAF_TEST(nothing is applied while it is full and cannot be flushed) {
 }
 
 CAF_TEST(tables show what a map shows through flushes and new starts) {
-  for (auto seed : test::seeds(100)) {
+  for (auto seed : test::slow_seeds(100)) {
     CAF_MESSAGE("seed " << seed);
     std::minstd_rand rng{seed};
     options.background = seed % 16 == 0;
