@@ -41,6 +41,15 @@ def has_code_changes(change: Change) -> bool:
     return code(change.before) != code(change.after)
 
 
+def is_program(unit: Unit) -> bool:
+    return unit.path.endswith(".cpp") and "\nint main(" in text_of(unit.path)
+
+
+def batch_key(unit: Unit) -> tuple[str, ...]:
+    """Units with equal keys are checked together. Each small program is a target, but many have the same flags."""
+    return unit.flags if is_program(unit) else (unit.target, "C" if unit.path.endswith(".c") else "C++")
+
+
 def join(units: list[Unit]) -> list[Line]:
     """Concatenates the units, and returns the resulting lines with their origins."""
     includes: list[Line] = []
@@ -49,7 +58,7 @@ def join(units: list[Unit]) -> list[Line]:
         own = [(x, unit.path, number) for number, x in enumerate(text_of(unit.path).split("\n"), 1)]
         if unit.path.endswith((".hpp", ".h")):
             includes.append((f'#include "{unit.path}"', unit.path, 1))
-        elif unit.path.endswith(("_test.cpp", "_fuzzer.cpp")):
+        elif unit.path.endswith(("_test.cpp", "_fuzzer.cpp")) or (is_program(unit) and len(units) > 1):
             # As in cmake/TestSuites.cmake: a namespace for each suite, and the headers outside. The entry point
             # of a fuzzer has C linkage, so it needs a name of its own.
             includes += [x for x in own if x[0].startswith("#include ")]
@@ -105,7 +114,7 @@ def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
 
 
 def check(units: list[Unit], checked: set[str], alone: bool) -> list[Finding]:
-    """Checks units of one target, and records those that pass."""
+    """Checks units of one batch, and records those that pass."""
     errors = {x: run(["clang", "-fsyntax-only", "{}"], [x]) if alone else [] for x in units}
     compiled = [x for x in units if not errors[x]]
     found = [x for group in compatible_groups(compiled) if group for x in tidy(group, checked)]
@@ -131,9 +140,9 @@ def findings(checked: set[str], alone: bool) -> Iterator[str]:
     due = [x for x in units if not clang_units.receipt(x, checked, alone).exists()]
     print(f"lint: {len(checked)} C++ files in {len(units)} units, {len(units) - len(due)} of them cached", flush=True)
     clang_units.CACHE.mkdir(parents=True, exist_ok=True)
-    targets: dict[tuple[str, bool], list[Unit]] = {}
+    targets: dict[tuple[str, ...], list[Unit]] = {}
     for unit in due:
-        targets.setdefault((unit.target, unit.path.endswith(".c")), []).append(unit)
+        targets.setdefault(batch_key(unit), []).append(unit)
     batches = [xs[i:i + FILES_AT_ONCE] for xs in targets.values() for i in range(0, len(xs), FILES_AT_ONCE)]
     seen: set[str] = set()
     with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:

@@ -35,7 +35,8 @@ struct fixture {
     addr.sin_family = AF_INET;
     addr.sin_port = htons(node.port());
     addr.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    ::connect(fd, reinterpret_cast<sockaddr*>(&addr), sizeof(addr));
+    CAF_REQUIRE(::connect(fd, reinterpret_cast<sockaddr*>(&addr), sizeof(addr))
+                == 0);
     [[maybe_unused]] auto n
       = ::send(fd, bytes.data(), bytes.size(), MSG_NOSIGNAL);
     ::close(fd);

@@ -93,7 +93,8 @@ class LintTest(unittest.TestCase):
             "a/inner.hpp": HALF("inner"),
             "b/edited.cpp": HALF("edited"),
             "a/untracked.cpp": '#include "b/old.hpp"\n' + HALF("untracked"),
-            "not_built/x.cpp": HALF("not_built"),
+            "not_built/x.cpp": HALF("not_built") + "int main() {}\n",
+            "not_built/y.cpp": "\nint main() {}\n",
             "tests/x_test.cpp": HALF("test"),
         })
         printed = self.expect("a/early.cpp", "a/inner.hpp", "b/edited.cpp", "a/untracked.cpp", "not_built/x.cpp",

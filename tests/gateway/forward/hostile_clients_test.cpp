@@ -80,11 +80,11 @@ const std::vector<std::string> samples{
   start_line + "Content-Length: 4\r\n\r\nbody",
   start_line + "Transfer-Encoding: chunked\r\n\r\n4\r\nbody\r\n0\r\n\r\n",
   "GET /s/svc/a?b=c HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n",
-  "GET http://localhost/s/svc/ HTTP/1.1\r\nHost: localhost\r\n"
-  "Connection: X-A, close\r\nX-A: 1\r\nIdempotency-Key: k\r\n\r\n",
+  ("GET http://localhost/s/svc/ HTTP/1.1\r\nHost: localhost\r\n"
+   "Connection: X-A, close\r\nX-A: 1\r\nIdempotency-Key: k\r\n\r\n"),
   "HEAD /s/svc/ HTTP/1.0\r\n\r\n",
-  "PUT /s/svc/x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
-  "Content-Length: 3\r\n\r\nabc",
+  ("PUT /s/svc/x HTTP/1.1\r\nHost: localhost\r\nExpect: 100-continue\r\n"
+   "Content-Length: 3\r\n\r\nabc"),
   "GET /s/none/ HTTP/1.1\r\nHost: localhost\r\nUpgrade: h2c\r\n\r\n",
 };
 

@@ -272,9 +272,7 @@ void autonomy::judge_task(const std::string& id, const journal& seen) {
                + " was believed";
   auto had_ended = stored_.ended.count(id) != 0;
   // Only the unfinished tasks of the killed worker may run again.
-  if (node != victim().name())
-    expect(times == 1 && task.attempt() == 1, again);
-  else if (had_ended)
+  if (node != victim().name() || had_ended)
     expect(times == 1 && task.attempt() == 1, again);
   else
     expect(times <= 2 && task.attempt() <= 2, again);
