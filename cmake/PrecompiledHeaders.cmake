@@ -5,7 +5,7 @@
 # that have its macros.
 function(coppice_prepare_for_headers target)
   target_link_libraries(${target} PRIVATE coppice::options Boost::headers spdlog::spdlog)
-  target_include_directories(${target} SYSTEM PRIVATE "${PROJECT_BINARY_DIR}/generated")
+  target_include_directories(${target} SYSTEM PRIVATE "${COPPICE_PRODUCT_DIR}/generated")
   add_dependencies(${target} coppice_proto_headers)
 endfunction()
 
@@ -30,19 +30,24 @@ set(headers
   fstream functional future list map memory mutex optional random ranges set span
   sstream string thread unordered_map unordered_set variant vector
   boost/outcome/basic_result.hpp fmt/core.h)
-get_property(schema GLOBAL PROPERTY COPPICE_SCHEMA)
-list(FILTER schema INCLUDE REGEX "\\.h$")
-list(TRANSFORM schema REPLACE ".*/" "proto/")
+file(GLOB schema RELATIVE "${PROJECT_SOURCE_DIR}" CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/proto/*.proto")
+list(TRANSFORM schema REPLACE "proto$" "pb.h")
 list(APPEND headers ${schema})
 # clang loads only what a file uses, so CAF costs the other layers nothing.
 if(CMAKE_CXX_COMPILER_ID STREQUAL "Clang" AND NOT COPPICE_SANITIZE STREQUAL "thread")
   list(APPEND headers caf/all.hpp caf/io/all.hpp)
 endif()
-list(TRANSFORM headers REPLACE "(.+)" "<\\1>")
+list(TRANSFORM headers REPLACE "(.+)" "<\\1>" OUTPUT_VARIABLE coppice_common_headers)
 
-file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/headers.cpp" CONTENT "")
-add_library(coppice_headers OBJECT "${PROJECT_BINARY_DIR}/headers.cpp")
-coppice_prepare_for_headers(coppice_headers)
-target_precompile_headers(coppice_headers PRIVATE ${headers})
 include(SystemHeaders)
-coppice_watch_system_headers(coppice_headers)
+file(CONFIGURE OUTPUT "${PROJECT_BINARY_DIR}/headers.cpp" CONTENT "")
+
+# Adds a target that precompiles these headers with the options of its folder.
+function(coppice_add_headers target)
+  add_library(${target} OBJECT "${PROJECT_BINARY_DIR}/headers.cpp")
+  coppice_prepare_for_headers(${target})
+  target_precompile_headers(${target} PRIVATE ${coppice_common_headers})
+  coppice_watch_system_headers(${target})
+endfunction()
+
+coppice_add_headers(coppice_headers)

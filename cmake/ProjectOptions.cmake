@@ -22,7 +22,7 @@ target_compile_options(coppice_options INTERFACE
   $<IF:${unity},$<$<CXX_COMPILER_ID:GNU>:-Wshadow=local>,-Wshadow>
   $<$<AND:${unity},$<COMPILE_LANG_AND_ID:CXX,GNU>>:-Wno-subobject-linkage>)
 target_compile_definitions(coppice_options INTERFACE
-  $<$<NOT:$<CONFIG:Release>>:_GLIBCXX_ASSERTIONS>)
+  $<$<NOT:$<CONFIG:Release,None>>:_GLIBCXX_ASSERTIONS>)
 
 # Debian's hardening, with all symbols bound at the start. Its compilers make
 # position-independent programs anyway.
@@ -84,4 +84,6 @@ endif()
 if(CMAKE_UNITY_BUILD)
   set_property(GLOBAL APPEND PROPERTY JOB_POOLS coppice_compilers=${jobs})
   set(CMAKE_JOB_POOL_COMPILE coppice_compilers)
+  # Within that memory, GCC need hardly collect its garbage.
+  add_compile_options($<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1000000>)
 endif()

@@ -5,7 +5,7 @@
 # build a few of them are compiled as one. Their names would clash, so each gets
 # a namespace of its own; their headers come first, outside of all of them.
 
-set(COPPICE_SUITES_AT_ONCE 10)
+set(COPPICE_SUITES_AT_ONCE 21)
 
 # Writes one file that has the given suites.
 function(coppice_write_suites file)

@@ -1,21 +1,21 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-# libFuzzer needs clang, whichever compiler builds the rest.
-find_program(COPPICE_CLANG clang++)
-if(NOT COPPICE_CLANG)
-  message(STATUS "No clang++: the fuzzers are left out")
+# libFuzzer needs clang, and libraries without instrumentation: the preset `test`.
+if(NOT CMAKE_CXX_COMPILER_ID STREQUAL "Clang" OR NOT CMAKE_UNITY_BUILD)
+  # Never built: it gives scripts/lint the compile commands.
+  file(GLOB fuzzers CONFIGURE_DEPENDS "*_fuzzer.cpp")
+  add_library(coppice_fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzers})
+  target_link_libraries(coppice_fuzzer_sources PRIVATE coppice::config)
   return()
 endif()
 
-set(sanitizers -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
+add_compile_options(-g1 -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all
   -fno-sanitize=vptr,function)
-set(libraries)
-foreach(library coppice_config coppice_tls coppice_files coppice_runtime coppice_proto protobuf::libprotobuf
-    spdlog::spdlog fmt::fmt cctz::cctz OpenSSL::SSL OpenSSL::Crypto Boost::program_options yaml-cpp
-    caf::core)
-  list(APPEND libraries "$<TARGET_FILE:${library}>")
-endforeach()
+add_compile_definitions(_GLIBCXX_ASSERTIONS)
+add_link_options(-fsanitize=fuzzer,address,undefined LINKER:--allow-multiple-definition)
+list(FILTER coppice_common_headers EXCLUDE REGEX "^<caf/")
+coppice_add_headers(coppice_fuzzer_headers)
 
 # Adds the program NAME_fuzzer and the test fuzz.NAME, which tries RUNS inputs.
 # Only NAME_fuzzer.cpp and the SOURCES (patterns) are instrumented, as one file.
@@ -28,27 +28,17 @@ function(coppice_add_fuzzer name)
   list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"")
   list(JOIN sources "\n" includes)
   file(CONFIGURE OUTPUT "${program}.cpp" CONTENT "${includes}\n")
-  add_custom_command(OUTPUT "${program}.o"
-    COMMAND ${CMAKE_CXX_COMPILER_LAUNCHER} ${COPPICE_CLANG} -std=c++20 -O0 -g1
-      ${sanitizers} -D_GLIBCXX_ASSERTIONS "-I${PROJECT_SOURCE_DIR}"
-      -isystem "${PROJECT_BINARY_DIR}/generated"
-      -MD -MF "${program}.d" -c "${program}.cpp" -o "${program}.o"
-    DEPENDS "${program}.cpp" coppice_proto
-    DEPFILE "${program}.d"
-    VERBATIM)
-  add_custom_command(OUTPUT "${program}"
-    COMMAND ${COPPICE_CLANG} ${sanitizers} -Wl,--allow-multiple-definition
-      "${program}.o" ${libraries} -o "${program}"
-    DEPENDS "${program}.o" coppice_config coppice_tls coppice_files coppice_runtime coppice_proto
-    VERBATIM)
-  add_custom_target(coppice_${name}_fuzzer ALL DEPENDS "${program}")
+  add_executable(${name}_fuzzer "${program}.cpp")
+  target_link_libraries(${name}_fuzzer PRIVATE coppice::config caf::core)
+  coppice_prepare_for_headers(${name}_fuzzer)
+  target_precompile_headers(${name}_fuzzer REUSE_FROM coppice_fuzzer_headers)
 
   file(GLOB seeds CONFIGURE_DEPENDS "seeds/${name}/*")
   list(JOIN seeds "," seeds)
   set(run "${program}" "-seed_inputs=${seeds}" -max_len=16384 -timeout=10
     -rss_limit_mb=1024 -malloc_limit_mb=128 -verbosity=0 -print_funcs=0
     -print_final_stats=1)
-  coppice_add_test(fuzz.${name} FILES ${name}_fuzzer.cpp NEEDS coppice_${name}_fuzzer
+  coppice_add_test(fuzz.${name} FILES ${name}_fuzzer.cpp NEEDS ${name}_fuzzer
     COMMAND ${run} -seed=1 -runs=${arg_RUNS})
   # Only with `ctest -C soak`.
   add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${run} -max_total_time=300)
@@ -93,8 +83,3 @@ coppice_add_fuzzer(visitor RUNS 10000
     gateway/http/wire.cpp)
 coppice_add_fuzzer(words RUNS 10000
   SOURCES config/node/command_words.cpp config/node/quoting.cpp)
-
-# Never built: it gives scripts/lint the compile commands.
-file(GLOB fuzzers CONFIGURE_DEPENDS "*_fuzzer.cpp")
-add_library(coppice_fuzzer_sources OBJECT EXCLUDE_FROM_ALL ${fuzzers})
-target_link_libraries(coppice_fuzzer_sources PRIVATE coppice::config)

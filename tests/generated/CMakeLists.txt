@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 # Checks of what is generated from the sources.
-set(described "${PROJECT_BINARY_DIR}/gateway/openapi.json" "${PROJECT_SOURCE_DIR}/build/browser")
-coppice_add_test(process.openapi NEEDS coppice_openapi COMMAND lint-openapi ${described})
-coppice_add_test(process.typescript_client NEEDS coppice_openapi
+set(described "${COPPICE_PRODUCT_DIR}/gateway/openapi.json" "${PROJECT_SOURCE_DIR}/build/browser")
+coppice_add_test(process.openapi COMMAND lint-openapi ${described})
+coppice_add_test(process.typescript_client
   COMMAND typescript_client.py $<TARGET_FILE:coppice> ${described})
 foreach(page options commands routes)
   coppice_add_test(process.${page}_page
