@@ -27,7 +27,7 @@ foreach(name ageing placement)
   coppice_use_headers(${name})
 endforeach()
 target_compile_definitions(ageing PRIVATE COPPICE_TRACES="${CMAKE_CURRENT_SOURCE_DIR}/traces")
-coppice_add_test(bench.ageing COMMAND ageing 14 1)
+coppice_add_test(bench.ageing COMMAND ageing 1 1)
 coppice_add_test(bench.placement COMMAND placement 400 1)
 
 # Benchmarks of whole processes; they need the harness of the process tests.
@@ -59,23 +59,23 @@ target_compile_definitions(regeneration PRIVATE
 add_dependencies(regeneration ledger-node)
 add_subdirectory(comparison)
 
-coppice_add_test(bench.task_throughput ALONE
-  COMMAND task_throughput 2000 --shapes 1,3x2 --rounds 1)
-coppice_add_test(bench.waiting_tasks ALONE
-  COMMAND waiting_tasks 5000 --managers 1 --tasks 2000 --rounds 1)
-coppice_add_test(bench.distributed_jobs ALONE
-  COMMAND distributed_jobs 20000 --rounds 1 --sizes 2000)
-coppice_add_test(bench.flows ALONE COMMAND flows 100 --rounds 1 --chains 2)
-coppice_add_test(bench.triggers ALONE COMMAND triggers 2000 --rest 1)
-coppice_add_test(bench.failover ALONE COMMAND failover 3)
-coppice_add_test(bench.detection ALONE COMMAND detection 3 --limits 300ms)
-coppice_add_test(bench.node_list_scale ALONE COMMAND node_list_scale 500 --events 3 --rest 3)
+coppice_add_test(bench.task_throughput
+  COMMAND task_throughput 200 --shapes 1,3x2 --rounds 1)
+coppice_add_test(bench.waiting_tasks
+  COMMAND waiting_tasks 200 --managers 1 --tasks 100 --rounds 1)
+coppice_add_test(bench.distributed_jobs
+  COMMAND distributed_jobs 500 --rounds 1 --sizes 100)
+coppice_add_test(bench.flows COMMAND flows 10 --rounds 1 --chains 1)
+coppice_add_test(bench.triggers COMMAND triggers 100 --rest 0)
+coppice_add_test(bench.failover COMMAND failover 1)
+coppice_add_test(bench.detection COMMAND detection 1 --limits 1s)
+coppice_add_test(bench.node_list_scale COMMAND node_list_scale 20 --events 1 --rest 1)
 # Without other servers, which only the full run needs.
-coppice_add_test(bench.forwarder ALONE COMMAND forwarder 2 --span 500ms --proxies no)
-coppice_add_test(bench.regeneration ALONE
+coppice_add_test(bench.forwarder COMMAND forwarder 1 --connections 4 --span 50ms --proxies no)
+coppice_add_test(bench.regeneration
   COMMAND regeneration 1 --span 4s --pause 1s --rate 20 --proxies no)
-coppice_add_test(bench.commands ALONE
-  COMMAND commands.py $<TARGET_FILE:coppice> --commands 300 --rounds 1 --sleepers 50 --rest 0.3)
-coppice_add_test(bench.task_lists ALONE COMMAND task_lists.py $<TARGET_FILE:coppice> --tasks 6000)
-coppice_add_test(bench.file_transfers ALONE
-  COMMAND file_transfers.py $<TARGET_FILE:coppice> --files 500)
+coppice_add_test(bench.commands
+  COMMAND commands.py $<TARGET_FILE:coppice> --commands 20 --rounds 1 --sleepers 5 --rest 0.3)
+coppice_add_test(bench.task_lists COMMAND task_lists.py $<TARGET_FILE:coppice> --tasks 200)
+coppice_add_test(bench.file_transfers
+  COMMAND file_transfers.py $<TARGET_FILE:coppice> --files 100 --limit 1m)

@@ -6,6 +6,11 @@
 set(COPPICE_TEST_LIST "${PROJECT_BINARY_DIR}/tests.tsv")
 file(WRITE "${COPPICE_TEST_LIST}" "")
 
+# CTest starts the longest tests first.
+set(durations "${CMAKE_CURRENT_LIST_DIR}/../tests/durations.txt")
+file(READ "${durations}" coppice_durations)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${durations}")
+
 # What scripts/test builds: everything that one label needs.
 foreach(label unit actor cluster process bench fuzz)
   add_custom_target(coppice_${label}_tests)
@@ -17,9 +22,10 @@ endforeach()
 #   FILES    what it runs; by default that script, or the sources of that target
 #   NEEDS    other targets; tests of processes always get the program
 #   TIMEOUT  in seconds; it only catches hangs, since some machines are slow
-#   ALONE    no other test runs beside it, because it depends on time
+#
+# Any test may run beside any other.
 function(coppice_add_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "ALONE" "TIMEOUT" "COMMAND;FILES;NEEDS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;FILES;NEEDS")
   string(REGEX MATCH "^[a-z]+" label "${name}")
   list(POP_FRONT arg_COMMAND program)
   set(own)
@@ -38,13 +44,18 @@ function(coppice_add_test name)
   if(NOT arg_TIMEOUT)
     set(arg_TIMEOUT 600)
   endif()
+  set(cost 1)
+  if(coppice_durations MATCHES "\n *([0-9]+) ${name}\n")
+    set(cost ${CMAKE_MATCH_1})
+  endif()
   add_test(NAME ${name} COMMAND ${program} ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${arg_TIMEOUT}
-    RUN_SERIAL ${arg_ALONE} SKIP_RETURN_CODE 77)
+    COST ${cost} SKIP_RETURN_CODE 77)
   # CTest kills a test at its timeout, so `audited` prints the processes earlier.
   math(EXPR dump_after "${arg_TIMEOUT} - 30")
-  set_tests_properties(${name} PROPERTIES
-    ENVIRONMENT_MODIFICATION "COPPICE_DUMP_AFTER=set:${dump_after}")
+  # Debian's Python has the modules that tests need, and starts faster than a shim.
+  set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION
+    "COPPICE_DUMP_AFTER=set:${dump_after}" PATH=path_list_prepend:/usr/bin)
   if(arg_NEEDS)
     add_dependencies(coppice_${label}_tests ${arg_NEEDS})
   endif()

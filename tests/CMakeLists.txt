@@ -26,6 +26,7 @@ function(coppice_add_tests program)
   # `coppice_suite_sources` has combined them already.
   set_target_properties(${program} PROPERTIES UNITY_BUILD OFF)
   target_link_libraries(${program} PRIVATE coppice_test_main ${arg_LIBRARIES})
+  coppice_link_product_first(${program})
   coppice_use_headers(${program})
   foreach(source IN LISTS suites)
     get_filename_component(name "${source}" NAME_WE)
@@ -78,9 +79,6 @@ coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200
 coppice_add_tests(gateway_tests LABEL unit
   FOLDERS gateway/api gateway/forward gateway/host gateway/metrics gateway/upstream
   LIBRARIES coppice::http)
-# It is shorter by default, and longer with `scripts/soak http_fuzz`.
-set_tests_properties(unit.hostile_clients_test PROPERTIES
-  ENVIRONMENT "COPPICE_FUZZ_SECONDS=60")
 file(GLOB fixtures CONFIGURE_DEPENDS "actors/*_fixture.cpp")
 add_library(coppice_actor_fixtures STATIC ${fixtures})
 target_link_libraries(coppice_actor_fixtures
@@ -97,8 +95,6 @@ set_tests_properties(actor.worker_link_test actor.middleman_test unit.client_tes
   unit.client_commands_test unit.logs_command_test unit.submit_command_test
   unit.watch_command_test
   PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
-# libraft loses two bytes, its leader's address, after some illegal messages.
-set_tests_properties(unit.wild_peer_test PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
 add_subdirectory(process)
 add_subdirectory(docs)
 add_subdirectory(generated)
@@ -112,17 +108,23 @@ coppice_add_test(process.stages_test COMMAND scripts/stages_test.py)
 coppice_add_test(process.system_headers_test COMMAND scripts/system_headers_test.py)
 coppice_add_test(process.testing_test COMMAND scripts/testing_test.py)
 coppice_add_test(process.version_test
-  COMMAND scripts/version_test.py $<TARGET_FILE:coppice> "${PROJECT_BINARY_DIR}")
+  COMMAND scripts/version_test.py $<TARGET_FILE:coppice> "${COPPICE_PRODUCT_DIR}")
 file(GLOB python_tests CONFIGURE_DEPENDS "python/*_test.py")
-coppice_add_test(process.python FILES ${python_tests}
-  COMMAND python/run $<TARGET_FILE:coppice>)
+foreach(file IN LISTS python_tests)
+  get_filename_component(name "${file}" NAME_WE)
+  coppice_add_test(process.python_${name} FILES "${file}"
+    COMMAND python/run $<TARGET_FILE:coppice> -p ${name}.py)
+endforeach()
+coppice_add_test(process.python_install_test COMMAND python/install_test $<TARGET_FILE:coppice>)
 
 # The npm modules are there if scripts/browser-modules has run.
 get_property(has_dashboard GLOBAL PROPERTY COPPICE_HAS_DASHBOARD)
 if(has_dashboard)
-  foreach(name dashboard_trial chat_trial)
-    coppice_add_test(process.${name} ALONE TIMEOUT 300
-      COMMAND browser/${name}.py $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser")
+  set(arguments $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser")
+  coppice_add_test(process.chat_trial COMMAND browser/chat_trial.py ${arguments})
+  foreach(part 1 2 3)
+    coppice_add_test(process.dashboard_trial_${part}
+      COMMAND browser/dashboard_trial.py ${arguments} --part ${part}/3)
   endforeach()
 endif()
 

@@ -5,4 +5,4 @@
 coppice_add_test(process.docs COMMAND check_docs.py $<TARGET_FILE:coppice>)
 
 # The README and each guide, followed on a real node.
-coppice_add_test(process.guides ALONE COMMAND guides_test.py $<TARGET_FILE:coppice>)
+coppice_add_test(process.guides COMMAND guides_test.py $<TARGET_FILE:coppice>)

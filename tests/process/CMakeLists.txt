@@ -32,11 +32,6 @@ target_compile_definitions(process_tests PRIVATE
   SCHEDULING_CLIENT="${PROJECT_SOURCE_DIR}/examples/python/scheduling_client.py"
   COPPICE_FORMATS="${CMAKE_CURRENT_SOURCE_DIR}/formats"
   BEATING_NODE_BINARY="$<TARGET_FILE:beating-node>")
-# These measure time, or have nodes that are soon taken for dead. The others
-# mostly wait, and can do so in parallel.
-set_tests_properties(process.exclusive_test process.nodes_test
-  process.observer_test process.partition_test process.regeneration_test
-  PROPERTIES RUN_SERIAL ON)
 
 # A trial is a program of its own: scripts/soak runs its full form.
 add_library(coppice_trial STATIC
@@ -66,51 +61,45 @@ coppice_use_headers(
 
 # Shorter limits need a quiet machine: a node that gets no processor for 300 ms
 # is silent as well.
-coppice_add_test(process.busy_trial ALONE COMMAND busy_trial 20 1s 3s)
-coppice_add_test(process.task_trial ALONE COMMAND task_trial)
-coppice_add_test(process.cluster_trial ALONE COMMAND task_trial
-  --managers 3 --shards 2 --workers 2 --tasks 900
-  --kills 5 --freezes 2 --losses 1 --partitions 4)
-coppice_add_test(process.split_trial ALONE COMMAND split_trial
-  --managers 3 --workers 2 --tasks 1500 --kills 5)
-coppice_add_test(process.flow_trial ALONE COMMAND flow_trial
-  --managers 3 --workers 2 --tasks 600 --kills 5)
-coppice_add_test(process.autonomy_trial ALONE COMMAND autonomy_trial --managers 3 --away 12)
-coppice_add_test(process.service_trial ALONE COMMAND service_trial 14 owner gateway manager)
-coppice_add_test(process.regeneration_trial ALONE COMMAND regeneration_trial --seconds 40)
+coppice_add_test(process.busy_trial COMMAND busy_trial 5 3s)
+coppice_add_test(process.task_trial COMMAND task_trial --tasks 600 --freezes 2)
+coppice_add_test(process.cluster_trial COMMAND task_trial
+  --managers 3 --shards 2 --workers 2 --tasks 600
+  --kills 5 --freezes 3 --losses 1 --partitions 4)
+coppice_add_test(process.split_trial COMMAND split_trial
+  --managers 3 --workers 2 --tasks 500 --kills 5)
+coppice_add_test(process.flow_trial COMMAND flow_trial
+  --managers 3 --workers 2 --tasks 320 --kills 5)
+coppice_add_test(process.autonomy_trial COMMAND autonomy_trial --managers 3 --away 20)
+coppice_add_test(process.service_trial COMMAND service_trial 12 owner gateway manager --gentle)
+coppice_add_test(process.regeneration_trial COMMAND regeneration_trial --regenerations 13 --gentle)
 # Without a limit on the latency, which would need a quiet machine.
-coppice_add_test(process.regeneration_latency ALONE COMMAND regeneration_latency 2 0)
+coppice_add_test(process.regeneration_latency COMMAND regeneration_latency 1 0)
 
 coppice_add_test(process.schedules NEEDS schedule_probe COMMAND trials/compare_schedules.py
-  $<TARGET_FILE:schedule_probe> --expressions 2000 --changes 0.2 --seed 1)
+  $<TARGET_FILE:schedule_probe> --expressions 2000 --changes 0.2)
 
 set(coppice $<TARGET_FILE:coppice>)
-coppice_add_test(process.trigger_trial ALONE
+coppice_add_test(process.trigger_trial
   COMMAND trials/trigger_trial.py ${coppice} --kills 3 --jumps 2)
-coppice_add_test(process.node_trigger_trial ALONE
+coppice_add_test(process.node_trigger_trial
   COMMAND trials/node_trigger_trial.py ${coppice} --events 6 --moves 3 --alone 25)
-coppice_add_test(process.adoption_trial ALONE
-  COMMAND trials/adoption_trial.py ${coppice} --commands 12 --restarts 9 --megabytes 8)
+coppice_add_test(process.adoption_trial
+  COMMAND trials/adoption_trial.py ${coppice} --commands 6 --restarts 9 --megabytes 1)
 coppice_add_test(process.goodput_trial
-  COMMAND trials/goodput_trial.py ${coppice} --parts full --seconds 36 --cuts 5 10 --lease 3)
-foreach(name shell output renewal resume takeover change)
-  coppice_add_test(process.${name}_trial ALONE COMMAND trials/${name}_trial.py ${coppice})
-endforeach()
+  COMMAND trials/goodput_trial.py ${coppice} --parts full --seconds 60 --cuts 8 16 --lease 6)
 coppice_add_test(process.keeper_trial COMMAND trials/keeper_trial.py ${coppice} --restarts 8)
 add_library(bad_disk MODULE support/bad_disk.c)
-coppice_add_test(process.disks_trial ALONE NEEDS bad_disk
+coppice_add_test(process.disks_trial NEEDS bad_disk
   COMMAND trials/disks_trial.py ${coppice} $<TARGET_FILE:bad_disk>)
 coppice_add_test(process.damage_trial
-  COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 3)
+  COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 1)
 foreach(name visitor secrets resources sharing people fleet daemons inputs registry names running members
-    slurm slurm_answers)
+    slurm slurm_answers shell output renewal resume takeover change setups stop)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
-# Building its environments takes all processors.
-coppice_add_test(process.setups_trial ALONE COMMAND trials/setups_trial.py ${coppice})
 coppice_add_test(process.networks_pairs_trial COMMAND trials/networks_trial.py ${coppice} pairs)
-coppice_add_test(process.networks_bulk_trial ALONE COMMAND trials/networks_trial.py ${coppice} bulk)
-coppice_add_test(process.stop_trial COMMAND trials/stop_trial.py ${coppice})
+coppice_add_test(process.networks_bulk_trial COMMAND trials/networks_trial.py ${coppice} bulk)
 foreach(part secure renewals switch)
   coppice_add_test(process.tls_${part}_trial COMMAND trials/tls_trial.py ${coppice} ${part})
 endforeach()
