@@ -1,11 +1,11 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Fails if a test that is registered, or a file that is named like a test, ran in none of the given builds.
+"""Fails if a test that is registered, or a file that is named like a test, has not run.
 
-    all_ran.py PRESET...
+    all_ran.py PRESET
 
-It reads the reports build/PRESET/ran-*.xml of CTest. A file that scripts/soak names need not run.
+It reads the results of CTest's last run. A file that scripts/soak names need not run.
 """
 
 import json
@@ -13,9 +13,9 @@ import pathlib
 import re
 import subprocess
 import sys
-from xml.etree import ElementTree
 
 from registry import tests_of
+from results import results_of
 
 FOLDERS = ["tests", "bench", "examples", "sdk"]
 TEST_FILE = re.compile(r".*_(test|trial|fuzzer|bench)\.(cpp|py|m?js|ts|sh)")
@@ -27,12 +27,6 @@ def registered(preset: str) -> set[str]:
     return {x["name"] for x in json.loads(listing)["tests"]}
 
 
-def started(preset: str) -> set[str]:
-    """Returns the tests that ran, and those that skipped themselves: scripts/test lists these."""
-    return {case.attrib["name"] for report in pathlib.Path("build", preset).glob("ran-*.xml")
-            for case in ElementTree.parse(report).iter("testcase") if case.get("status") != "disabled"}
-
-
 def test_files() -> set[str]:
     soak = set(re.findall(r"\w+", pathlib.Path("scripts/soak").read_text()))
     return {str(x) for folder in FOLDERS for x in pathlib.Path(folder).rglob("*")
@@ -40,14 +34,14 @@ def test_files() -> set[str]:
             and (x.stem.endswith("_test") or x.stem not in soak)}
 
 
-def main(presets: list[str]) -> None:
-    ran = {name for preset in presets for name in started(preset)}
-    tests = {name for preset in presets for name in registered(preset)}
-    files = {file for preset in presets for x in tests_of(preset) if x.name in ran for file in x.files}
+def main(preset: str) -> None:
+    ran = {x.name for x in results_of(preset)}
+    tests = registered(preset)
+    files = {file for x in tests_of(preset) if x.name in ran for file in x.files}
     if missing := sorted(tests - ran) + sorted(test_files() - files):
         sys.exit("\n".join(f"ran nowhere: {x}" for x in missing))
     print(f"all {len(tests)} tests ran")
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    main(sys.argv[1])

@@ -1,11 +1,9 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Prints a line for each build that has tests for the given words: its preset, a pattern for CTest, and the targets.
+"""Prints a pattern for CTest that selects the tests for the given words, and then the targets that they need."""
 
-    choose.py FOLDER-FILE-OR-SUITE...
-"""
-
+import argparse
 import difflib
 import os
 import pathlib
@@ -13,9 +11,6 @@ import re
 import sys
 
 from registry import Test, tests_of
-
-# The name prefixes of the tests that run in the sanitizer build instead of the release build.
-SANITIZED = ("unit.", "actor.", "cluster.")
 
 
 def names_of(test: Test) -> set[str]:
@@ -39,22 +34,28 @@ def tests_for(word: str, tests: list[Test]) -> list[Test]:
     return below(os.path.splitext(path)[0] + "_test.cpp", tests) or below(os.path.dirname(path), tests)
 
 
-def main(words: list[str]) -> None:
-    builds = {"ci": [x for x in tests_of("ci") if x.name.startswith(SANITIZED)],
-              "release": [x for x in tests_of("release") if not x.name.startswith(SANITIZED)]}
-    tests = [x for some in builds.values() for x in some]
-    chosen: set[str] = set()
-    for word in words:
-        if not (found := tests_for(word, tests)):
-            similar = difflib.get_close_matches(word, {name for x in tests for name in names_of(x)}, 1, 0.8)
-            sys.exit(f"test: no suite and no folder with tests is called '{word}'"
-                     + "".join(f"; did you mean {x}?" for x in similar))
-        chosen |= {x.name for x in found}
-    for preset, some in builds.items():
-        if due := [x for x in some if x.name in chosen]:
-            print(preset, "^(" + "|".join(re.escape(x.name) for x in due) + ")$",
-                  *sorted({target for x in due for target in x.targets}))
+def choose(word: str, tests: list[Test], labels: list[str]) -> list[Test]:
+    """Returns the tests for a word that have one of the labels, if any are given. Exits if there are none."""
+    if not (found := tests_for(word, tests)):
+        similar = difflib.get_close_matches(word, {name for x in tests for name in names_of(x)}, 1, 0.8)
+        sys.exit(f"test: no suite and no folder with tests is called '{word}'"
+                 + "".join(f"; did you mean {x}?" for x in similar))
+    if not (found := [x for x in found if not labels or x.name.partition(".")[0] in labels]):
+        sys.exit(f"test: '{word}' has no tests with the labels {', '.join(labels)}; leave out --quick and --sanitize")
+    return found
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--preset", required=True)
+    parser.add_argument("--label", action="append", default=[])
+    parser.add_argument("words", nargs="+", metavar="FOLDER-FILE-OR-SUITE")
+    given = parser.parse_args()
+    tests = tests_of(given.preset)
+    chosen = [x for word in given.words for x in choose(word, tests, given.label)]
+    print("^(" + "|".join(sorted({re.escape(x.name) for x in chosen})) + ")$",
+          *sorted({target for x in chosen for target in x.targets}))
 
 
 if __name__ == "__main__":
-    main(sys.argv[1:])
+    main()

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Checks how scripts/test continues after a failed stage and reports it. Stubs replace all that it calls."""
+"""Checks how scripts/test and .ci/run continue after a failed stage, and report it."""
 
 import os
 import pathlib
@@ -14,36 +14,33 @@ ROOT = pathlib.Path(__file__).resolve().parents[2]
 # A stub that records its command line, and fails if that matches $FAIL.
 STUB = """#!/bin/sh
 call="${0##*/} $*"
-echo "$call" >>calls
+echo "$call" >>"$CALLS"
+echo "output of $call"
 ! echo "$call" | grep -qE -e "$FAIL"
-"""
-CTEST = STUB + """status=$?
-mkdir -p "build/$2/Testing/Temporary"
-: >"build/$2/Testing/Temporary/LastTest.log"
-if [ $status = 0 ]; then
-  echo "100% tests passed, 0 tests failed out of 2"
-else
-  printf '50%% tests passed, 1 tests failed out of 2\\n\\nThe following tests FAILED:\\n\\t  7 - a.bad_test (Failed)\\n'
-fi
-exit $status
 """
 STUBS = ["scripts/install-dependencies", "scripts/browser-modules", "scripts/install-prometheus",
          "scripts/check-format", "scripts/check-layers", "scripts/lint", "scripts/testing/build",
-         "scripts/testing/all_ran.py", "tests/proto/check_released.py"]
-PASSED = "100% tests passed, 0 tests failed out of 2"
+         "scripts/testing/all_ran.py", "tests/proto/check_released.py", "suite"]
+PASSED = "100% tests passed, 0 tests failed out of {}".format
+HALF_PASSED = "50% tests passed, 1 tests failed out of 2"
 
 
 class Stages(unittest.TestCase):
-    """Tests how scripts/test runs its stages, with stubs for the tools that it calls."""
+    """Runs the scripts with the real CTest, and with stubs for the checks, the builds and the tests."""
 
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        shutil.copytree(ROOT / "scripts/testing", self.folder / "scripts/testing")
+        for name in ".ci/run", "scripts/test", "CMakePresets.json":
+            self.write(name, (ROOT / name).read_text())
         for name in STUBS:
             self.write(name, STUB)
-        self.write("bin/ctest", CTEST)
         self.write("scripts/debian-release", "#!/bin/sh\necho 12")
-        self.write("scripts/testing/choose.py", "#!/bin/sh\necho ci one one_tests; echo release two two_tests")
-        shutil.copy(ROOT / "scripts/test", self.folder / "scripts")
+        names = ["unit.a", "process.b"]
+        for preset in "test", "ci":
+            self.write(f"build/{preset}/tests.tsv", "".join(f"{x}\ttests/{x}\t\n" for x in names))
+            self.write(f"build/{preset}/CTestTestfile.cmake",
+                       "".join(f"add_test({x} {self.folder}/suite {preset} {x})\n" for x in names))
 
     def write(self, name, text):
         path = self.folder / name
@@ -51,42 +48,64 @@ class Stages(unittest.TestCase):
         path.write_text(text)
         path.chmod(0o755)
 
-    def run_script(self, failing, *words):
+    def run_script(self, failing, *command):
         """Returns the exit code, and the lines below the heading of the result."""
-        environment = {**os.environ, "FAIL": failing, "PATH": f"{self.folder}/bin:{os.environ['PATH']}"}
-        done = subprocess.run([self.folder / "scripts/test", *words], env=environment, capture_output=True, text=True,
-                              timeout=60)
+        environment = {**os.environ, "FAIL": failing, "CALLS": str(self.folder / "calls")}
+        done = subprocess.run(command, cwd=self.folder, env=environment, capture_output=True, errors="replace",
+                              timeout=120)
+        self.output = done.stdout
+        self.repeated = done.stdout.partition("== output of the failures")[2]
         return done.returncode, done.stdout.partition("== result")[2].splitlines()[1:]
 
-    def ctest_presets(self):
-        return [x.split()[2] for x in (self.folder / "calls").read_text().splitlines() if x.startswith("ctest")]
+    def calls(self, *programs):
+        return sorted(x for x in (self.folder / "calls").read_text().splitlines() if x.startswith(programs))
 
-    def test_a_good_run_ends_with_the_count(self):
-        self.assertEqual(self.run_script("nothing"), (0, [PASSED]))
-        self.assertEqual(self.ctest_presets(), ["release", "release", "tsan", "ci"])
+    def test_one_build_runs_each_test_once(self):
+        self.assertEqual(self.run_script("nothing", "scripts/test"), (0, [PASSED(2)]))
+        self.assertEqual([x.split()[1] for x in self.calls("build")], ["test"])
+        self.assertEqual(self.calls("suite", "lint", "check"), ["suite test process.b", "suite test unit.a"])
 
-    def test_all_failed_stages_are_named_before_the_count(self):
-        self.assertEqual(self.run_script("^check-format|-L process|^lint|^all_ran"), (1, [
-            "FAILED: check format", "FAILED: test release -L process: a.bad_test", "FAILED: lint",
-            "FAILED: check that every test ran", PASSED]))
-        self.assertEqual(self.ctest_presets(), ["release", "release", "tsan", "ci"])
+    def test_ci_adds_checks_and_sanitizers(self):
+        self.assertEqual(self.run_script("nothing", ".ci/run"), (0, [PASSED(2), PASSED(1)]))
+        self.assertEqual(self.calls("suite ci", "lint", "check"),
+                         ["check-format ", "check-layers ", "check_released.py ", "lint ", "suite ci unit.a"])
+
+    def test_all_failures_are_repeated_and_named_before_the_counts(self):
+        self.assertEqual(self.run_script("^check-format|process.b|^lint|^all_ran", ".ci/run"), (1, [
+            "FAILED: check format", "FAILED: tests in build/test: process.b", "FAILED: check that every test ran",
+            "FAILED: scripts/test", "FAILED: lint", HALF_PASSED, PASSED(1)]))
+        for call in "check-format", "suite test process.b", "lint":
+            self.assertIn(f"output of {call}", self.repeated)
+        self.assertNotIn("unit.a", self.repeated)
+
+    def test_any_single_failure_fails_ci(self):
+        for failing in "^lint", "^build ci", "^suite ci", "^suite test":
+            self.assertEqual(self.run_script(failing, ".ci/run")[0], 1, failing)
 
     def test_only_the_tests_of_a_failed_build_are_left_out(self):
-        self.assertEqual(self.run_script("^build (release|ci)"), (1, [
-            "FAILED: build release", "FAILED: build ci", "NOT RUN: the tests of the failed builds", PASSED]))
-        self.assertEqual(self.ctest_presets(), ["tsan"])
+        self.assertEqual(self.run_script("^build test", ".ci/run"), (1, [
+            "FAILED: compile in build/test", "NOT RUN: the tests in build/test", "FAILED: scripts/test", PASSED(1)]))
 
-    def test_a_quick_run_continues(self):
-        self.assertEqual(self.run_script("^check-layers", "--quick"), (1, ["FAILED: check layers", PASSED]))
+    def test_a_long_output_keeps_both_ends(self):
+        self.write("suite", "#!/bin/sh\necho first; seq 100000; printf 'last \\377\\033\\n'; exit 1")
+        self.run_script("nothing", "scripts/test", "--quick")
+        self.assertRegex(self.repeated, r"(?s)\nfirst\n.*lines left out.*\n100000\nlast")
+        self.assertLess(self.repeated.count("\n"), 250)
 
-    def test_a_run_of_chosen_tests_continues(self):
-        self.assertEqual(self.run_script("-R one", "one", "two"), (1, ["FAILED: test ci -R one: a.bad_test", PASSED]))
+    def test_a_skip_is_listed_wherever_it_is_printed(self):
+        self.write("suite", "#!/bin/sh\nseq 10000; echo 'SKIPPED: no GPU'")
+        self.assertEqual(self.run_script("nothing", "scripts/test", "b"), (0, [PASSED(1)]))
+        self.assertIn("\nprocess.b: no GPU\n", self.output)
+
+    def test_a_missing_program_is_a_failure(self):
+        (self.folder / "suite").unlink()
+        self.assertEqual(self.run_script("nothing", "scripts/test", "a")[1][0], "FAILED: tests in build/test: unit.a")
 
     def test_an_interrupted_run_stops_and_names_its_stage(self):
         self.write("scripts/check-layers", "#!/bin/sh\nkill -TERM $PPID")
-        code, result = self.run_script("nothing")
+        code, result = self.run_script("nothing", ".ci/run")
         self.assertNotEqual(code, 0)
-        self.assertEqual((result, self.ctest_presets()), (["INTERRUPTED: check layers"], []))
+        self.assertEqual((result, self.calls("suite")), (["INTERRUPTED: check layers"], []))
 
 
 unittest.main()

@@ -46,30 +46,30 @@ class Project(unittest.TestCase):
 
     def configure(self, more=""):
         self.write("CMakeLists.txt", PROJECT + more)
-        for preset in "ci", "release":
-            self.run_here("cmake", "-GNinja", "-B", f"build/{preset}").check_returncode()
+        self.run_here("cmake", "-GNinja", "-B", "build/ci").check_returncode()
 
     def choose(self, *words):
-        done = self.run_here(ROOT / "scripts/testing/choose.py", *words)
+        done = self.run_here(ROOT / "scripts/testing/choose.py", "--preset=ci", *words)
         return done.stdout.replace("\\", "") if done.returncode == 0 else done.stderr
 
     def tests_not_run(self, labels="unit|process"):
-        self.run_here("ctest", "--test-dir", "build/ci", "-L", labels, "--output-junit", "ran-1.xml")
-        done = self.run_here(ROOT / "scripts/testing/all_ran.py", "ci", "release")
+        self.run_here("ctest", "--test-dir", "build/ci", "-L", labels, "--output-junit", "ran.xml")
+        done = self.run_here(ROOT / "scripts/testing/all_ran.py", "ci")
         self.assertEqual(done.returncode, 1 if done.stderr else 0)
         return done.stderr.replace("ran nowhere: ", "").split()
 
     def test_a_folder_is_that_of_the_sources_or_of_the_tests(self):
         for word in "core", "core/", "./core", "tests/core", f"{self.folder}/core", "core/clock.cpp":
-            self.assertEqual(self.choose(word), "ci ^(unit.lease_test|unit.retry_test)$ core_tests\n")
+            self.assertEqual(self.choose(word), "^(unit.lease_test|unit.retry_test)$ core_tests\n")
 
     def test_a_suite_has_many_names(self):
         for word in "lease", "lease_test", "unit.lease_test", "core/lease.cpp", "tests/core/lease_test.cpp":
-            self.assertEqual(self.choose(word), "ci ^(unit.lease_test)$ core_tests\n")
+            self.assertEqual(self.choose(word), "^(unit.lease_test)$ core_tests\n")
 
-    def test_processes_are_tested_in_the_release_build(self):
-        self.assertEqual(self.choose("wire", "process"),
-                         "ci ^(unit.wire_test)$\nrelease ^(process.kill_trial)$ coppice\n")
+    def test_labels_narrow_the_choice(self):
+        self.assertEqual(self.choose("wire", "process"), "^(process.kill_trial|unit.wire_test)$ coppice\n")
+        self.assertEqual(self.choose("--label=process", "tests"), "^(process.kill_trial)$ coppice\n")
+        self.assertIn("'process' has no tests with the labels unit", self.choose("--label=unit", "wire", "process"))
 
     def test_a_word_without_tests_is_refused(self):
         self.assertIn("did you mean lease_test?", self.choose("retry", "leese_test"))
