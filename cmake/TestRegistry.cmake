@@ -22,10 +22,9 @@ endforeach()
 #   FILES    what it runs; by default that script, or the sources of that target
 #   NEEDS    other targets; tests of processes always get the program
 #   TIMEOUT  in seconds; it only catches hangs, since some machines are slow
-#
-# Any test may run beside any other.
+#   LANE     tests of one lane take turns, because together they would starve others
 function(coppice_add_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;FILES;NEEDS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LANE;TIMEOUT" "COMMAND;FILES;NEEDS")
   string(REGEX MATCH "^[a-z]+" label "${name}")
   list(POP_FRONT arg_COMMAND program)
   set(own)
@@ -42,7 +41,7 @@ function(coppice_add_test name)
     list(PREPEND program "${PROJECT_SOURCE_DIR}/tests/support/audited")
   endif()
   if(NOT arg_TIMEOUT)
-    set(arg_TIMEOUT 600)
+    set(arg_TIMEOUT 900)
   endif()
   set(cost 1)
   if(coppice_durations MATCHES "\n *([0-9]+) ${name}\n")
@@ -50,7 +49,7 @@ function(coppice_add_test name)
   endif()
   add_test(NAME ${name} COMMAND ${program} ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${arg_TIMEOUT}
-    COST ${cost} SKIP_RETURN_CODE 77)
+    COST ${cost} RESOURCE_LOCK "${arg_LANE}" SKIP_RETURN_CODE 77)
   # CTest kills a test at its timeout, so `audited` prints the processes earlier.
   math(EXPR dump_after "${arg_TIMEOUT} - 30")
   # Debian's Python has the modules that tests need, and starts faster than a shim.

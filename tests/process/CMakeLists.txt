@@ -25,7 +25,7 @@ foreach(name beating ledger)
 endforeach()
 
 file(GLOB suites CONFIGURE_DEPENDS "*_test.cpp")
-coppice_add_tests(process_tests LABEL process TIMEOUT 900
+coppice_add_tests(process_tests LABEL process
   SUITES ${suites} LIBRARIES coppice_process_support)
 add_dependencies(process_tests word-count beating-node)
 target_compile_definitions(process_tests PRIVATE
@@ -104,9 +104,10 @@ foreach(part secure renewals switch)
   coppice_add_test(process.tls_${part}_trial COMMAND trials/tls_trial.py ${coppice} ${part})
 endforeach()
 foreach(store managers imitation)
-  coppice_add_test(process.files_trial_${store} COMMAND trials/files_trial.py ${coppice} ${store})
+  coppice_add_test(process.files_trial_${store} LANE files
+    COMMAND trials/files_trial.py ${coppice} ${store})
 endforeach()
-coppice_add_test(process.large_files_trial
+coppice_add_test(process.large_files_trial LANE files
   COMMAND trials/large_files_trial.py ${coppice} --megabytes 96 --replacements 3)
 # promtool is there if scripts/install-prometheus has run.
 coppice_add_test(process.monitoring_trial

@@ -23,7 +23,8 @@ import uuid
 
 import timeouts
 
-PATIENCE = 60
+# Commands of tasks have a low priority, so beside other tests they may get only a few percent of a core.
+PATIENCE = 180
 MAX_POLL_DELAY = 0.7
 SKIPPED = 77
 REGENERATED = "exit code 75" # How a node ends when it is regenerated.
