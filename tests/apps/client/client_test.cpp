@@ -210,15 +210,13 @@ CAF_TEST(a server that talks garbage) {
   CAF_CHECK(text.find("not a Coppice manager") != std::string::npos);
 }
 
-CAF_TEST(a dial at the end of the patience can succeed) {
-  fake_node node{always("n1")};
-  auto options = quick(node.port());
-  options.patience = 0s;
-  client x{options};
-  auto is_connected = false;
-  for (auto end = clock::now() + 30s; !is_connected && clock::now() < end;)
-    is_connected = x.connect().has_value();
-  CAF_CHECK(is_connected);
+CAF_TEST(a dial at the end of the patience still waits for the node) {
+  rude_server silent{""};
+  auto options = quick(silent.port());
+  options.patience = 1ms;
+  auto begin = clock::now();
+  CAF_CHECK(!client{options}.connect());
+  CAF_CHECK(clock::now() - begin >= 400ms);
 }
 
 CAF_TEST(a node of another protocol version) {

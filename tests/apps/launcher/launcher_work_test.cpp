@@ -147,8 +147,8 @@ CAF_TEST(a pause during a fork leaves no child stopped) {
                  "signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGUSR1])\n"
                  "for i in range(41):\n"
                  "  os.write(3, b\"message %d\\n\" % i)\n"
-                 "  os.waitpid(os.fork() or os._exit(0), 0)\n"
-                 "  signal.sigwait([signal.SIGUSR1])'"));
+                 "  while not signal.sigtimedwait([signal.SIGUSR1], 0):\n"
+                 "    os.waitpid(os.fork() or os._exit(0), 0)'"));
   parent = started().pid();
   for (auto i = 0; i < 40; ++i) {
     auto text = message();
