@@ -80,7 +80,7 @@ def shutdown(*place):
     with FleetCluster(*place) as x:
         x.found()
         worker = x.join(x.invite_fleet("spot"))
-        task = x.ask("run", "--attempts=1", "--label=fleet=spot", "--", "sh", "-c", "echo $$; exec sleep 99").strip()
+        task = x.ask("run", "--attempts=1", "--label=fleet=spot", "--", "sh", "-c", "echo $$; exec sleep 999").strip()
         os.kill(int(eventually(lambda: x.run("logs", task).stdout, "it runs")), signal.SIGTERM)
         time.sleep(0.01)
         assert worker.stop() == 0

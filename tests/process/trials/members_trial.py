@@ -211,7 +211,7 @@ def check_pools_and_slurm_jobs(x):
     """A member's pool of Python processes and their Slurm jobs run under their account."""
     pool = """import coppice, os
 with coppice.Executor(2) as pool:
-    uid, data = pool.submit(lambda data: (os.getuid(), data * 2), os.urandom(100_000)).result(60)
+    uid, data = pool.submit(lambda data: (os.getuid(), data * 2), os.urandom(100_000)).result()
 print(uid, len(data))"""
     done = subprocess.run([sys.executable, "-c", pool], env=x.environment("ann"), capture_output=True, text=True,
                           timeout=2 * PATIENCE)

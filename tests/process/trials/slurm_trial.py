@@ -72,7 +72,7 @@ def a_task_saves_and_continues_at_its_attempt_timeout(binary, folder, port):
 
 def a_lost_job_restarts_unless_it_has_no_requeue(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
-        script = "'echo restart ${SLURM_RESTART_COUNT:-0}; touch $SLURM_JOB_NAME; [ $SLURM_RESTART_COUNT ] || sleep 99'"
+        script = "'echo restart ${SLURM_RESTART_COUNT:-0}; touch $SLURM_JOB_NAME; [ $SLURM_RESTART_COUNT ] || sleep 1h'"
         again, once = (x.shell(f"sbatch --parsable -J {name} {option} --wrap {script}")
                        for name, option in (("again", ""), ("once", "--no-requeue")))
         x.await_file("again")
@@ -94,7 +94,7 @@ def a_job_requeues_itself(binary, folder, port):
 def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
         (x.work / "job.sh").write_text(
-            "#!/bin/sh\n#COPPICE --product lab\n#SBATCH -J mine\necho $TOKEN >seen\nsleep 99\n")
+            "#!/bin/sh\n#COPPICE --product lab\n#SBATCH -J mine\necho $TOKEN >seen\nsleep 999\n")
         job = x.shell("TOKEN=hidden-value sbatch --parsable job.sh")
         eventually(lambda: x.shell("cat seen || true") == "hidden-value", "the variable")
         task = x.task("mine")
@@ -102,7 +102,7 @@ def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
         assert x.ask("exec", "mine", "--", "pwd").strip() == str(x.work)
         assert "#SBATCH" in x.run("run", "--paused", "--script", x.work / "job.sh").stderr
         assert x.shell("squeue -h -o %i") == job
-        x.shell("srun -J brief sh -c 'touch runs; sleep 99' & until [ -e runs ]; do sleep 0.1; done; kill $!; wait")
+        x.shell("srun -J brief sh -c 'touch runs; sleep 999' & until [ -e runs ]; do sleep 0.1; done; kill $!; wait")
         eventually(lambda: x.task("brief")["state"] == "CANCELLED", "the job of srun is cancelled")
         x.first.kill()
         for command in "squeue", "sacct -j 1", "sinfo", f"scancel {job}", "sbatch job.sh":

@@ -55,7 +55,7 @@ def check_removed_input(x):
         (x.top / "inbox" / name).touch()
     x.start(x.manager, x.worker("v"))
     x.submit("--resume=state", "--input=inbox", "--output=inbox", "--continue-on=85", "--stop-timeout=9s", script="""
-        echo >>state; case $COPPICE_ATTEMPT in 1) rm inbox/a; exit 85;; 2) rm inbox/b; touch $TOP/paused; sleep 99; esac
+        echo >>state; case $COPPICE_ATTEMPT in 1) rm inbox/a; exit 85;; 2) rm inbox/b; touch $TOP/paused; sleep 1h; esac
         """)
     x.await_file("paused")
     x.start(x.worker("w"))
