@@ -114,6 +114,7 @@ foreach(file IN LISTS python_tests)
   get_filename_component(name "${file}" NAME_WE)
   coppice_add_test(process.python_${name} FILES "${file}"
     COMMAND python/run $<TARGET_FILE:coppice> -p ${name}.py)
+  set_tests_properties(process.python_${name} PROPERTIES FAIL_REGULAR_EXPRESSION "Ran 0 tests")
 endforeach()
 coppice_add_test(process.python_install_test COMMAND python/install_test $<TARGET_FILE:coppice>)
 

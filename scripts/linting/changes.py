@@ -34,6 +34,7 @@ def all_files() -> list[str]:
 
 def since(commit: str) -> dict[str, Change]:
     """Returns the files that differ from a commit, by their present paths."""
+    git("rev-parse", "--git-dir")  # Exits outside a clone.
     if subprocess.run(["git", "cat-file", "-e", commit + "^{commit}"], capture_output=True).returncode != 0:
         sys.exit(f"lint: this clone lacks the commit {commit}; if it is shallow, run 'git fetch --unshallow'")
     with tempfile.TemporaryDirectory() as folder:

@@ -14,11 +14,10 @@ import re
 import subprocess
 import sys
 
-from registry import tests_of
+from registry import TEST_FILE, tests_of
 from results import results_of
 
 FOLDERS = ["tests", "bench", "examples", "sdk"]
-TEST_FILE = re.compile(r".*_(test|trial|fuzzer|bench)\.(cpp|py|m?js|ts|sh)")
 
 
 def registered(preset: str) -> set[str]:

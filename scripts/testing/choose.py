@@ -10,13 +10,13 @@ import pathlib
 import re
 import sys
 
-from registry import Test, tests_of
+from registry import TEST_FILE, Test, tests_of
 
 
 def names_of(test: Test) -> set[str]:
     """Returns the names by which the test can be selected."""
     suite = test.name.partition(".")[2]
-    return {test.name, suite, suite.removesuffix("_test")}
+    return {test.name, suite, suite.removesuffix("_test"), *(pathlib.Path(x).stem for x in test.files)}
 
 
 def below(path: str, tests: list[Test]) -> list[Test]:
@@ -31,6 +31,8 @@ def tests_for(word: str, tests: list[Test]) -> list[Test]:
     found = below(path, tests) or [x for x in tests if word in names_of(x)]
     if found or not os.path.isfile(path) or not os.path.dirname(path):
         return found
+    if TEST_FILE.fullmatch(path):
+        sys.exit(f"test: no test runs {path}; register it with coppice_add_test, or see scripts/soak")
     return below(os.path.splitext(path)[0] + "_test.cpp", tests) or below(os.path.dirname(path), tests)
 
 

@@ -3,7 +3,10 @@
 """Reads the list of tests that cmake/TestRegistry.cmake writes."""
 
 import pathlib
+import re
 from typing import NamedTuple
+
+TEST_FILE = re.compile(r".*_(test|trial|fuzzer|bench)\.(cpp|py|m?js|ts|sh)")
 
 
 class Test(NamedTuple):

@@ -20,11 +20,14 @@ MIN_LINES_PER_TEST = 10
 MAX_LINE_LENGTH = 300
 # What tests/support/process_dump.py prints for a process. It would crowd out the failed check.
 STACKS = re.compile(r"^== stacks of .*\n(  .*\n)*", re.MULTILINE)
+# A skip of our harnesses, or of Python's unittest.
+SKIP = re.compile(r"(?:SKIPPED:|.* \.\.\. skipped) (.*)")
 
 
 class Result(NamedTuple):
     name: str
     has_failed: bool
+    is_skipped: bool
     lines: list[str]
 
 
@@ -38,8 +41,14 @@ def results_of(preset: str) -> list[Result]:
     path = pathlib.Path("build", preset, "ran.xml")
     if not path.exists():
         sys.exit(f"CTest has not written {path}")
-    return [Result(x.attrib["name"], has_failed(x), STACKS.sub("", x.findtext("system-out", "")).splitlines())
+    return [Result(x.attrib["name"], has_failed(x), x.get("status") == "notrun" and not has_failed(x),
+                   STACKS.sub("", x.findtext("system-out", "")).splitlines())
             for x in ElementTree.parse(path).iter("testcase") if x.get("status") != "disabled"]
+
+
+def skip_reasons(result: Result) -> list[str]:
+    reasons = [x[1] for x in map(SKIP.match, result.lines) if x]
+    return reasons or (["no reason given"] if result.is_skipped else [])
 
 
 def excerpt(lines: list[str], limit: int) -> list[str]:
@@ -56,10 +65,10 @@ def main(preset: str, report: str) -> None:
     with open(f"{report}/output", "a", encoding="utf-8") as file:
         for x in failed:
             limit = max(MIN_LINES_PER_TEST, MAX_LINES // len(failed))
-            print(f"\n-- {x.name} in build/{preset}", *excerpt(x.lines, limit), sep="\n", file=file)
+            print(f"\n-- {x.name}, from build/{preset}/Testing/Temporary/LastTest.log",
+                  *excerpt(x.lines, limit), sep="\n", file=file)
     with open(f"{report}/skipped", "a", encoding="utf-8") as file:
-        file.writelines(f"{x.name}: {line.removeprefix('SKIPPED: ')}\n"
-                        for x in results for line in x.lines if line.startswith("SKIPPED: "))
+        file.writelines(f"{x.name}: {reason}\n" for x in results for reason in skip_reasons(x))
     print(*(x.name for x in failed))
 
 

@@ -93,9 +93,9 @@ class Stages(unittest.TestCase):
         self.assertLess(self.repeated.count("\n"), 250)
 
     def test_a_skip_is_listed_wherever_it_is_printed(self):
-        self.write("suite", "#!/bin/sh\nseq 10000; echo 'SKIPPED: no GPU'")
+        self.write("suite", "#!/bin/sh\nseq 10000; echo 'SKIPPED: no GPU'; echo test_x ... skipped no S3")
         self.assertEqual(self.run_script("nothing", "scripts/test", "b"), (0, [PASSED(1)]))
-        self.assertIn("\nprocess.b: no GPU\n", self.output)
+        self.assertIn("\nprocess.b: no GPU\nprocess.b: no S3\n", self.output)
 
     def test_a_missing_program_is_a_failure(self):
         (self.folder / "suite").unlink()

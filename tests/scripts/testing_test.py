@@ -76,6 +76,9 @@ class Project(unittest.TestCase):
         for word in "", "scripts", "CMakeLists.txt", ".*":
             self.assertIn("no suite and no folder", self.choose(word))
 
+    def test_an_unregistered_trial_does_not_select_its_neighbours(self):
+        self.assertIn("register it", self.choose(self.write("tests/process/new_trial.py")))
+
     def test_a_label_that_no_build_runs_is_found(self):
         self.assertEqual(self.tests_not_run(), [])
         self.assertEqual(self.tests_not_run("unit"), ["process.kill_trial", "tests/process/kill_trial.py"])

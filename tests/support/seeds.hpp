@@ -7,6 +7,7 @@
 #include <cstdlib>
 #include <numeric>
 #include <random>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
@@ -25,9 +26,18 @@ inline bool replays() {
 }
 
 /// Returns the number in the environment variable *name*, or else *fallback*.
-inline uint32_t number_from(const char* name, uint32_t fallback) {
-  auto* text = std::getenv(name);
-  return text ? static_cast<uint32_t>(std::stoul(text)) : fallback;
+/// @throws std::invalid_argument unless it is from 1 to *max*.
+inline uint32_t number_from(const std::string& name, uint32_t fallback,
+                            uint32_t max = UINT32_MAX) {
+  auto* text = std::getenv(name.c_str());
+  if (!text)
+    return fallback;
+  char* end = nullptr;
+  auto x = std::strtoull(text, &end, 10);
+  if (*end != 0 || x < 1 || x > max)
+    throw std::invalid_argument{name + " must be a number from 1 to "
+                                + std::to_string(max)};
+  return static_cast<uint32_t>(x);
 }
 
 /// Returns the seed of a test that has only one: `COPPICE_SEED`, or else
@@ -39,7 +49,8 @@ inline uint32_t first_seed() {
 /// Returns *n* consecutive seeds, beginning with `first_seed()`.
 /// `COPPICE_SEEDS` replaces *n*, and a replay has only one seed.
 inline std::vector<uint32_t> seeds(uint32_t n) {
-  std::vector<uint32_t> result(replays() ? 1 : number_from("COPPICE_SEEDS", n));
+  std::vector<uint32_t> result(
+    replays() ? 1 : number_from("COPPICE_SEEDS", n, 100'000'000));
   std::iota(result.begin(), result.end(), first_seed());
   return result;
 }
