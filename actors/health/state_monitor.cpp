@@ -256,13 +256,14 @@ void state_monitor_state::keep_alive() {
 
 void state_monitor_state::on_alive(const proto::KeepAliveAck& x,
                                    time_point asked) {
+  auto had_age = cache->age(now()).has_value();
   switch (static_cast<admission>(x.admission())) {
     case admission::known:
       cache->confirmed(from_message(x.version()), asked);
       cluster_time->set(x.state_ms() != 0 ? x.state_ms() : wall_clock_ms(),
                         now());
       query();
-      if (now() - saved_at >= options.save_interval)
+      if (!had_age || now() - saved_at >= options.save_interval)
         save({});
       return;
     case admission::over:
@@ -302,12 +303,14 @@ void state_monitor_state::on_part(const proto::NodeChangesPart& x) {
     return;
   }
   auto before = cache->version();
+  auto had_age = cache->age(now()).has_value();
   auto news = cache->apply(*whole);
   if (x.asked() != 0) {
     auto asked = time_point{time_point::duration{x.asked()}};
     cache->confirmed(whole->version, std::min(asked, now()));
   }
-  if (news.empty() && cache->version() == before)
+  // Without the first confirmation, the next start could not give an age.
+  if (had_age && news.empty() && cache->version() == before)
     return;
   tell(news);
   save(std::move(news));

@@ -161,6 +161,14 @@ CAF_TEST(a node knows those that were there and those that come) {
   CAF_CHECK_EQUAL(out->saved.back().rows.back().start.node, "b");
 }
 
+CAF_TEST(the first node of a cluster soon saves the age of its list) {
+  start();
+  start_monitor();
+  pass(1s);
+  CAF_REQUIRE(!out->saved.empty());
+  CAF_CHECK(out->saved.back().confirmed_ms > 0);
+}
+
 CAF_TEST(no deadline is over before a manager has told the time) {
   start();
   start_monitor();

@@ -150,7 +150,10 @@ void autonomy::begin() {
     auto knows_all = [&] {
       proto::Request request;
       request.mutable_nodes();
-      return test::ask(*at_worker, request).nodes().nodes_size() == all;
+      auto list = test::ask(*at_worker, request).nodes();
+      auto is_age = [](auto& note) { return note.find(" old") != note.npos; };
+      return list.nodes_size() == all
+             && std::any_of(list.notes().begin(), list.notes().end(), is_age);
     };
     if (!test::eventually(knows_all))
       throw std::runtime_error{x->name() + " does not learn of all nodes"};
