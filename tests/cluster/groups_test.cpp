@@ -54,7 +54,7 @@ CAF_TEST(no key is accepted twice whatever happens to machines and products) {
 
 CAF_TEST(no key is accepted twice while replicas come and go) {
   // Few seeds send a submit on, and the sanitizers run a twentieth of them.
-  run_chaos(100, 1);
+  run_chaos(300, 1);
 }
 
 CAF_TEST(equal seeds give equal runs) {
