@@ -12,7 +12,7 @@ import other_languages
 # The last commit before linting was introduced. Code that already existed in it is not checked.
 BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
 # A commit that has passed CI. Files that have not changed since then are not checked again.
-PASSED = "62f0375f6848eeefb48758c598170b89d0bcd839"
+PASSED = "32ee7849325032164751d5082062b8cf08c804ac"
 
 
 def main() -> int:
