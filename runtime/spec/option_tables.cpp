@@ -18,7 +18,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -121,86 +123,100 @@ constexpr bool same_result = false;
 constexpr bool other_result = true;
 
 // clang-format off
-constexpr option_field option_field_rows[] = {
+namespace option_rows {
+
+using enum change_timing;
+using enum option_scope;
+using enum value_form;
+
+constexpr option_field fields[] = {
   // What it runs.
-  {"kind",          "kind",                         other_result},
-  {"command",       "exec.argv",                    other_result},
-  {"script",        "exec.script",                  other_result},
-  {"request",       "request.method",               other_result},
-  {"request",       "request.path",                 other_result},
-  {"body",          "request.body",                 other_result},
-  {"text",          "text",                         other_result},
-  {"split",         "split.count",                  other_result},
-  {"split",         "split.items",                  other_result},
-  {"max_failed",    "split.max_failed",             same_result},
-  {"",              "split.keep_going",             same_result},
-  {"",              "queue",                        other_result, {}, check_private_queue},
-  {"",              "trees",                        other_result},
+  {"kind",            "kind",                         other_result},
+  {"command",         "exec.argv",                    other_result, next_attempt, commands},
+  {"script",          "exec.script",                  other_result, next_attempt, commands, content},
+  {"request",         "request.method",               other_result, next_attempt, requests},
+  {"request",         "request.path",                 other_result, next_attempt, requests},
+  {"body",            "request.body",                 other_result, next_attempt, requests, content},
+  {"text",            "text",                         other_result, next_attempt, texts,    content},
+  {"split",           "split.count",                  other_result},
+  {"split",           "split.items",                  other_result},
+  {"max_failed",      "split.max_failed",             same_result,  at_once,      distributed_jobs},
+  {"",                "split.keep_going",             same_result},
+  {"",                "queue",                        other_result, refused,      tasks,    plain, {}, check_private_queue},
+  {"",                "trees",                        other_result},
   // Where and when it runs.
-  {"priority",      "priority",                     same_result, {}, check_priority},
-  {"label",         "labels",                       same_result},
-  {"node",          "node",                         same_result, {}, check_node},
-  {"exclude_node",  "exclude_nodes",                same_result, {}, check_excluded_nodes},
-  {"weight",        "weight",                       same_result, {}, check_weight},
-  {"pool",          "pools",                        same_result, {}, check_pools},
-  {"",              "not_before",                   same_result},
-  {"",              "delay",                        same_result},
-  {"",              "notify",                       same_result},
-  {"",              "after",                        same_result, {}, check_dependencies},
-  {"",              "after_any",                    same_result},
-  {"",              "after_failure",                same_result},
-  {"",              "paused",                       same_result},
-  {"keep",          "keep",                         same_result, {}, check_keep},
+  {"priority",        "priority",                     same_result,  at_once,      all,      plain, {}, check_priority},
+  {"label",           "labels",                       same_result,  next_attempt, tasks},
+  {"node",            "node",                         same_result,  next_attempt, tasks,    plain, {}, check_node},
+  {"exclude_node",    "exclude_nodes",                same_result,  next_attempt, tasks,    plain, {}, check_excluded_nodes},
+  {"weight",          "weight",                       same_result,  next_attempt, tasks,    plain, {}, check_weight},
+  {"pool",            "pools",                        same_result,  next_attempt, tasks,    plain, {}, check_pools},
+  {"",                "not_before",                   same_result},
+  {"",                "delay",                        same_result},
+  {"",                "notify",                       same_result},
+  {"",                "after",                        same_result,  refused,      tasks,    plain, {}, check_dependencies},
+  {"",                "after_any",                    same_result},
+  {"",                "after_failure",                same_result},
+  {"",                "paused",                       same_result},
+  {"keep",            "keep",                         same_result,  at_once,      all,      plain, {}, check_keep},
   // Retries and timeouts.
-  {"",              "retry",                        same_result},
-  {"attempts",      "retry.attempts",               same_result},
-  {"backoff",       "retry.backoff",                same_result},
-  {"max_backoff",   "retry.max_backoff",            same_result},
-  {"final_errors",  "retry.final_errors",           same_result},
-  {"retry_on",      "retry.retry_on",               same_result, {}, check_retry_on},
-  {"",              "timeouts",                     same_result},
-  {"timeout",       "timeouts.total",               same_result},
-  {"stall_timeout", "timeouts.stall",               same_result},
-  {"no_answer",     "timeouts.no_answer",           same_result},
-  {"attempt_timeout", "timeouts.attempt",           same_result, {}, check_attempt_timeout},
-  {"warn_signal",   "timeouts.warn_signal",         same_result, {"attempt_timeout"}},
-  {"warn_before",   "timeouts.warn_before",         same_result, {"warn_signal"}},
+  {"",                "retry",                        same_result},
+  {"attempts",        "retry.attempts",               same_result,  at_once,      all},
+  {"backoff",         "retry.backoff",                same_result,  at_once,      tasks,    basis},
+  {"max_backoff",     "retry.max_backoff",            same_result,  at_once,      tasks},
+  {"final_errors",    "retry.final_errors",           same_result,  at_once,      tasks},
+  {"retry_on",        "retry.retry_on",               same_result,  at_once,      tasks,    plain, {}, check_retry_on},
+  {"",                "timeouts",                     same_result},
+  {"timeout",         "timeouts.total",               same_result,  at_once,      all},
+  {"stall_timeout",   "timeouts.stall",               same_result,  at_once,      tasks},
+  {"no_answer",       "timeouts.no_answer",           same_result,  at_once,      tasks},
+  {"attempt_timeout", "timeouts.attempt",             same_result,  at_once,      commands, plain, {}, check_attempt_timeout},
+  {"warn_signal",     "timeouts.warn_signal",         same_result,  at_once,      tasks,    plain, {"attempt_timeout"}},
+  {"warn_before",     "timeouts.warn_before",         same_result,  at_once,      tasks,    plain, {"warn_signal"}},
   // Resources.
-  {"",              "exec.resources",               same_result},
-  {"cpus",          "exec.resources.cpus",          same_result},
-  {"ram",           "exec.resources.ram_bytes",     same_result},
-  {"ram_max",       "exec.resources.ram_max_bytes", same_result, {"ram"}},
-  {"gpus",          "exec.resources.gpus",          same_result},
-  {"",              "exec.limits",                  same_result},
-  {"memory",        "exec.limits.memory_bytes",     same_result},
-  {"memory_max",    "exec.limits.memory_max_bytes", same_result, {"memory"}},
-  {"memory_growth", "exec.limits.memory_growth",    same_result, {"memory"}},
+  {"",                "exec.resources",               same_result},
+  {"cpus",            "exec.resources.cpus",          same_result,  next_attempt, commands},
+  {"ram",             "exec.resources.ram_bytes",     same_result,  next_attempt, commands, basis},
+  {"ram_max",         "exec.resources.ram_max_bytes", same_result,  next_attempt, commands, basis, {"ram"}},
+  {"gpus",            "exec.resources.gpus",          same_result,  next_attempt, commands},
+  {"",                "exec.limits",                  same_result},
+  {"memory",          "exec.limits.memory_bytes",     same_result,  next_attempt, commands},
+  {"memory_max",      "exec.limits.memory_max_bytes", same_result,  next_attempt, commands, basis, {"memory"}},
+  {"memory_growth",   "exec.limits.memory_growth",    same_result,  next_attempt, commands, plain, {"memory"}},
   // Files.
-  {"input",         "exec.files.inputs",            other_result},
-  {"readonly_input", "exec.files.inputs",           other_result},
-  {"output",        "exec.files.outputs",           same_result},
-  {"exclude",       "exec.files.excludes",          other_result, {"input", "output", "resume"}},
-  {"exclude_from",  "exec.files.exclude_from",      other_result, {"input"}},
-  {"gitignore",     "exec.files.gitignore",         same_result, {"input"}},
-  {"resume",        "exec.files.resume",            other_result},
-  {"resume_every",  "exec.files.resume_every",      same_result, {"resume"}},
+  {"input",           "exec.files.inputs",            other_result, next_attempt, commands, entries},
+  {"readonly_input",  "exec.files.inputs",            other_result},
+  {"output",          "exec.files.outputs",           same_result,  next_attempt, commands},
+  {"exclude",         "exec.files.excludes",          other_result, next_attempt, commands, plain, {"input", "output", "resume"}},
+  {"exclude_from",    "exec.files.exclude_from",      other_result, refused,      commands, plain, {"input"}},
+  {"gitignore",       "exec.files.gitignore",         same_result,  next_attempt, commands, plain, {"input"}},
+  {"resume",          "exec.files.resume",            other_result, next_attempt, commands},
+  {"resume_every",    "exec.files.resume_every",      same_result,  next_attempt, commands, plain, {"resume"}},
   // Stopping.
-  {"stop_signal",   "exec.stop_signal",             same_result, {}, check_stop},
-  {"stop_timeout",  "timeouts.stop",                same_result},
-  {"continue_on",   "exec.continue_on",             same_result, {}, check_continue_on},
-  {"preemptible",   "exec.preemptible",             same_result},
+  {"stop_signal",     "exec.stop_signal",             same_result,  next_attempt, commands, plain, {}, check_stop},
+  {"stop_timeout",    "timeouts.stop",                same_result,  next_attempt, commands},
+  {"continue_on",     "exec.continue_on",             same_result,  next_attempt, commands, plain, {}, check_continue_on},
+  {"preemptible",     "exec.preemptible",             same_result,  next_attempt, commands},
   // The environment of a command.
-  {"env",           "exec.env",                     other_result},
-  {"",              "exec.private_env",             other_result, {}, check_private_env},
-  {"secret",        "exec.secrets",                 other_result},
-  {"folder",        "exec.folder",                  other_result},
-  {"stdin",         "exec.stdin",                   other_result},
-  {"setup",         "exec.runs_in.setup",           other_result},
-  {"setup_input",   "exec.runs_in.inputs",          other_result, {"setup"}},
-  {"image",         "exec.runs_in.image",           other_result},
-  {"image",         "exec.runs_in.archive",         other_result},
-  {"image_login",   "exec.runs_in.login",           other_result, {"image"}},
+  {"env",             "exec.env",                     other_result, next_attempt, commands, entries},
+  {"",                "exec.private_env",             other_result, refused,      commands, plain, {}, check_private_env},
+  {"secret",          "exec.secrets",                 other_result, next_attempt, commands},
+  {"folder",          "exec.folder",                  other_result, next_attempt, commands},
+  {"stdin",           "exec.stdin",                   other_result, next_attempt, commands, content},
+  {"setup",           "exec.runs_in.setup",           other_result, next_attempt, commands, files},
+  {"setup_input",     "exec.runs_in.inputs",          other_result, next_attempt, commands, files, {"setup"}},
+  {"image",           "exec.runs_in.image",           other_result, next_attempt, commands},
+  {"image",           "exec.runs_in.archive",         other_result, next_attempt, commands},
+  {"image_login",     "exec.runs_in.login",           other_result, next_attempt, commands, plain, {"image"}},
 };
+
+constexpr option_field only_in_changes[] = {
+  {"name",            "name",                         same_result,  at_once,      all},
+  {"start",           "not_before",                   same_result,  at_once,      all},
+  {"start",           "delay",                        same_result,  at_once,      all},
+};
+
+} // namespace option_rows
 
 constexpr worker_capability capability_rows[] = {
   {attempt_timeout_label,
@@ -237,7 +253,19 @@ constexpr worker_capability capability_rows[] = {
 } // namespace
 
 std::span<const option_field> option_fields() {
-  return option_field_rows;
+  return option_rows::fields;
+}
+
+std::span<const option_field> changeable_fields() {
+  static const auto rows = [] {
+    std::vector<option_field> out;
+    std::ranges::copy(option_rows::only_in_changes, std::back_inserter(out));
+    std::ranges::copy_if(option_fields(), std::back_inserter(out), [](auto& x) {
+      return x.timing != change_timing::refused;
+    });
+    return out;
+  }();
+  return rows;
 }
 
 std::span<const worker_capability> worker_capabilities() {

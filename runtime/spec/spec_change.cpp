@@ -27,23 +27,12 @@ namespace {
 constexpr size_t max_described_value = 60;
 constexpr size_t max_description = 1'000;
 
-bool is_one_of(std::string_view key,
-               std::initializer_list<std::string_view> keys) {
-  return std::ranges::count(keys, key) > 0;
-}
-
-/// Returns the fields that a change can set, by their keys.
-const std::vector<option_field>& changeable_fields() {
-  static const auto all = [] {
-    std::vector<option_field> out{
-      {"name", "name"}, {"start", "not_before"}, {"start", "delay"}};
-    for (auto& x : option_fields())
-      if (!is_one_of(x.key,
-                     {"", "kind", "split", "readonly_input", "exclude_from"}))
-        out.push_back(x);
-    return out;
-  }();
-  return all;
+/// Returns the first row of an option; its timing is `refused` if the option
+/// cannot be changed.
+option_field row_of_option(std::string_view key) {
+  auto all = changeable_fields();
+  auto found = std::ranges::find(all, key, &option_field::key);
+  return found == all.end() ? option_field{} : *found;
 }
 
 std::vector<std::string_view> paths_of(std::string_view key) {
@@ -55,25 +44,22 @@ std::vector<std::string_view> paths_of(std::string_view key) {
 }
 
 /// Returns why tasks like *spec* do not have an option; empty if they do.
-std::string_view why_not_option(std::string_view key,
+std::string_view why_not_option(option_scope scope,
                                 const proto::TaskSpec& spec) {
-  auto path = paths_of(key).front();
-  if (spec.has_flow())
-    return is_one_of(
-             key, {"timeout", "attempts", "priority", "name", "keep", "start"})
-             ? ""
-             : "a run does not have it; name one of its jobs as RUN/JOB";
-  if ((path.starts_with("exec.")
-       || is_one_of(key, {"stop_timeout", "attempt_timeout"}))
-      && !spec.has_exec())
-    return "only a command has it";
-  if (path.starts_with("request.") && !spec.has_request())
-    return "only a request has it";
-  if (path == "text" && !spec.has_text())
-    return "the task has no text";
-  if (path.starts_with("split.") && !spec.has_split())
-    return "only a distributed job has it";
-  return {};
+  if (spec.has_flow() && scope != option_scope::all)
+    return "a run does not have it; name one of its jobs as RUN/JOB";
+  switch (scope) {
+    case option_scope::commands:
+      return spec.has_exec() ? "" : "only a command has it";
+    case option_scope::requests:
+      return spec.has_request() ? "" : "only a request has it";
+    case option_scope::texts:
+      return spec.has_text() ? "" : "the task has no text";
+    case option_scope::distributed_jobs:
+      return spec.has_split() ? "" : "only a distributed job has it";
+    default:
+      return {};
+  }
 }
 
 /// The new inputs come last, so that they win where inputs overlap.
@@ -164,10 +150,7 @@ bool changes_option(const proto::SpecChange& x, std::string_view key) {
 }
 
 bool applies_at_once(std::string_view key) {
-  return is_one_of(key, {"timeout", "stall_timeout", "no_answer", "priority",
-                         "attempts", "backoff", "max_backoff", "final_errors",
-                         "max_failed", "name", "keep", "retry_on",
-                         "attempt_timeout", "warn_signal", "warn_before"});
+  return row_of_option(key).timing == change_timing::at_once;
 }
 
 std::string_view change_key_of(std::string_view key) {
@@ -177,13 +160,13 @@ std::string_view change_key_of(std::string_view key) {
 result<> check_change(const proto::SpecChange& x, const proto::TaskSpec& spec) {
   auto rest = x.values();
   for (auto& key : x.options()) {
-    if (paths_of(key).empty())
+    auto row = row_of_option(key);
+    if (row.timing == change_timing::refused)
       return error{ec::invalid_argument,
                    clean_utf8(key, max_described_value) + " cannot be changed"};
-    if (auto why = why_not_option(key, spec); !why.empty())
+    if (auto why = why_not_option(row.scope, spec); !why.empty())
       return error{ec::invalid_argument, key + ": " + std::string{why}};
-    if (is_one_of(key, {"input", "env"})
-        && !has_field_at(x.values(), paths_of(key).front()))
+    if (row.form == value_form::entries && !has_field_at(x.values(), row.path))
       return error{ec::invalid_argument,
                    key + ": can be added or replaced, but not removed"};
     for (auto path : paths_of(key))
@@ -202,7 +185,7 @@ void apply_change(const proto::SpecChange& x, proto::TaskSpec& spec) {
   if (spec.exec().has_runs_in() && spec.exec().runs_in().ByteSizeLong() == 0)
     spec.mutable_exec()->clear_runs_in();
   if (std::ranges::any_of(x.options(), [](auto& key) {
-        return is_one_of(key, {"ram", "ram_max", "memory_max", "backoff"});
+        return row_of_option(key).form == value_form::basis;
       }))
     complete_options(spec);
 }
@@ -245,9 +228,10 @@ std::string describe_change(const proto::SpecChange& x,
   std::string out;
   for (auto& key : changed_options(x, before, after)) {
     out += (out.empty() ? "" : ", ") + key;
-    if (is_one_of(key, {"input", "env", "setup", "setup_input"}))
+    auto form = row_of_option(key).form;
+    if (form == value_form::entries || form == value_form::files)
       out += ' ' + describe_option(key, x.values());
-    else if (!is_one_of(key, {"script", "stdin", "body", "text"}))
+    else if (form != value_form::content)
       out += ' ' + describe_option(key, before) + " -> "
              + describe_option(key, after);
   }
