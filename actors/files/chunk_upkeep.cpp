@@ -6,7 +6,7 @@
 #include "actors/atoms.hpp"
 #include "actors/files/file_line.hpp"
 #include "files/chunks/chunk_keeper.hpp"
-#include "runtime/os/spare_threads.hpp"
+#include "runtime/os/own_thread.hpp"
 #include "storage/query/file_query.hpp"
 
 namespace coppice {
@@ -57,8 +57,8 @@ caf::behavior chunk_upkeep(caf::event_based_actor* self,
   auto is_busy = std::make_shared<bool>(false);
   auto begin_round = [self, line, keeper, is_busy] {
     *is_busy
-      = run_in_spare_thread([keeper, how = line->access(),
-                             now = self->clock().now(), to = self->address()] {
+      = run_in_own_thread([keeper, how = line->access(),
+                           now = self->clock().now(), to = self->address()] {
           auto has_more = keeper->run_round(how, now);
           send_if_alive(to, upkeep_round_done{has_more, keeper->trouble()});
         });

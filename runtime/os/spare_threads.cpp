@@ -12,9 +12,7 @@
 
 namespace coppice {
 
-namespace {
-
-struct spare_threads {
+struct spare_threads::pool {
   void serve() {
     std::unique_lock guard{lock};
     while (has_work.wait_for(guard, std::chrono::milliseconds{100},
@@ -37,20 +35,18 @@ struct spare_threads {
   size_t idle = 0;
 };
 
-} // namespace
+spare_threads::spare_threads() : pool_(std::make_shared<pool>()) {}
 
-bool run_in_spare_thread(std::function<void()> f) {
-  // Never destroyed: a thread may use it while the process ends.
-  static auto* all = new spare_threads;
-  std::unique_lock guard{all->lock};
-  if (all->idle == all->queue.size()) {
-    if (!run_in_own_thread([] { all->serve(); }))
+bool spare_threads::run(std::function<void()> f) {
+  std::unique_lock guard{pool_->lock};
+  if (pool_->idle == pool_->queue.size()) {
+    if (!run_in_own_thread([all = pool_] { all->serve(); }))
       return false;
-    ++all->idle;
+    ++pool_->idle;
   }
-  all->queue.push_back(std::move(f));
+  pool_->queue.push_back(std::move(f));
   guard.unlock();
-  all->has_work.notify_one();
+  pool_->has_work.notify_one();
   return true;
 }
 

@@ -4,11 +4,23 @@
 #pragma once
 
 #include <functional>
+#include <memory>
 
 namespace coppice {
 
-/// Like `run_in_own_thread`, but reuses a thread that finished its work in the
-/// last 100 ms.
-bool run_in_spare_thread(std::function<void()> f);
+/// Runs functions in detached threads, which may outlive this object.
+class spare_threads {
+public:
+  spare_threads();
+
+  /// Like `run_in_own_thread`, but reuses a thread that finished its work in
+  /// the last 100 ms.
+  bool run(std::function<void()> f);
+
+private:
+  struct pool;
+
+  std::shared_ptr<pool> pool_;
+};
 
 } // namespace coppice

@@ -22,6 +22,7 @@
 #include "runtime/guarded.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/os/memory_meter.hpp"
+#include "runtime/os/spare_threads.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/task/leak_watch.hpp"
@@ -472,6 +473,8 @@ struct exec_host_state {
   std::unordered_map<uint64_t, exec_attempt> attempts;
 
   command_step step;
+
+  spare_threads file_threads;
 
   /// Lets transfer threads send requests to the cluster; created on first use.
   std::optional<file_line> line;

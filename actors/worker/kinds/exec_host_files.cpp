@@ -14,7 +14,6 @@
 #include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/folder_walk.hpp"
-#include "runtime/os/spare_threads.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/spelling.hpp"
@@ -254,7 +253,7 @@ void exec_host_state::begin_transfer(exec_attempt& x,
               work = work_of(x, what.job)] {
     run_transfer(host, id, retries, how, at, work);
   };
-  if (!run_in_spare_thread(run))
+  if (!file_threads.run(run))
     self->send(self, transfer_done{id, no_thread_for_files()});
 }
 

@@ -5,7 +5,6 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "runtime/os/own_thread.hpp"
-#include "runtime/os/spare_threads.hpp"
 
 #include <utility>
 
@@ -83,7 +82,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::poll_files&) {
   auto run = [id, host = self->address(), poll = x.poll] {
     send_if_alive(host, files_polled{id, poll->find_busy()});
   };
-  if (!options.threads || !run_in_spare_thread(run))
+  if (!options.threads || !file_threads.run(run))
     run();
 }
 
