@@ -24,6 +24,8 @@
 
 namespace coppice {
 
+class node_network;
+
 /// Closes or reopens a part to new clients, and returns whether no client is
 /// left inside. Callable from any thread at any time.
 using part_gate = std::function<bool(bool closed)>;
@@ -107,6 +109,8 @@ struct node_start {
   std::chrono::milliseconds keeper_began{0};
   /// Parts that start after all others but the worker, and stop first.
   std::vector<node_part_maker> parts{};
+  /// Null for TCP. Must outlive the node.
+  node_network* network = nullptr;
 };
 
 /// Runs a node in this process until SIGTERM, until it is regenerated, or until

@@ -7,7 +7,6 @@
 #include "actors/group/manager.hpp"
 #include "actors/health/state_monitor.hpp"
 #include "actors/links/cluster_link.hpp"
-#include "actors/links/node_prober.hpp"
 #include "actors/links/peer_links.hpp"
 #include "actors/links/worker_link.hpp"
 #include "actors/node/node_commands.hpp"
@@ -73,7 +72,7 @@ public:
       config_(config),
       start_(std::move(start)),
       code_(std::move(code)),
-      port_(sys, config, start_.security, start_.stop),
+      port_(sys, config, start_),
       tree_(sys, whole_node(start_), config.keeper.stop_timeout,
             [this](const caf::error&) { give_up(); }) {}
 
@@ -182,7 +181,7 @@ private:
                                             : node_exit::gave_up;
     }
     auto& [options, opened] = prepared.value();
-    options.groups.observe.probe = net::thread_prober(sys_);
+    options.groups.observe.probe = port_.make_prober();
     options.groups.replicate.troubles = troubles_;
     options.groups.regenerate.troubles = troubles_;
     options.groups.replicate.disk = disk_;

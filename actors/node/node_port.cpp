@@ -23,12 +23,13 @@
 namespace coppice {
 
 node_port::node_port(caf::actor_system& sys, const node_config& config,
-                     const node_security& security, std::function<void()> stop)
+                     const node_start& start)
   : sys_(sys),
     config_(config),
-    keys_(security.keys),
-    stop_(std::move(stop)) {
-  if (auto& user = security.commands.user)
+    keys_(start.security.keys),
+    stop_(start.stop),
+    network_(start.network) {
+  if (auto& user = start.security.commands.user)
     options_.task_user = user->ids.uid();
 }
 
@@ -55,6 +56,11 @@ api_actor node_port::start_keeper() {
 result<uint16_t> node_port::listen(const directory_impl& published) {
   directory_ = published;
   auto& [host, port] = config_.node.listen;
+  if (network_) {
+    network_->listen(caf::actor_cast<caf::strong_actor_ptr>(published),
+                     sys_.message_types(published));
+    return port_number_ = port;
+  }
   if (!keys_) {
     auto number
       = net::publish(sys_, caf::actor_cast<caf::strong_actor_ptr>(published),
@@ -127,6 +133,8 @@ result<std::string> node_port::answer_join(const proto::JoinRequest& x) const {
 
 caf::io::middleman_actor
 node_port::make_dialler(std::chrono::milliseconds patience) const {
+  if (network_)
+    return network_->make_dialler(patience);
   auto on_dial_error = [this](const std::string& address, std::string why) {
     if (!keys_ && has_credential(config_))
       why = "it accepts only TLS; restart this node, to use its credential";
@@ -136,6 +144,10 @@ node_port::make_dialler(std::chrono::milliseconds patience) const {
     tls::complain("cannot connect to " + address + ": " + why);
   };
   return net::spawn_middleman(sys_, patience, {keys_, on_dial_error});
+}
+
+net::node_prober node_port::make_prober() const {
+  return network_ ? network_->make_prober() : net::thread_prober(sys_);
 }
 
 std::string node_port::address_for_commands() const {

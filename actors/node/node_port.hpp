@@ -6,6 +6,8 @@
 #include "actors/directory/directory.hpp"
 #include "actors/links/middleman.hpp"
 #include "actors/links/trust_keeper.hpp"
+#include "actors/node/node.hpp"
+#include "actors/node/node_network.hpp"
 #include "config/node/node_credential.hpp"
 #include "tls/lobby.hpp"
 
@@ -22,9 +24,8 @@ namespace coppice {
 /// With TLS, this class also opens the local sockets and starts TRUST_KEEPER.
 class node_port {
 public:
-  /// @param stop Stops the node for good.
   node_port(caf::actor_system& sys, const node_config& config,
-            const node_security& security, std::function<void()> stop);
+            const node_start& start);
 
   /// Renews a credential that needs it before its first use, and starts
   /// TRUST_KEEPER.
@@ -46,6 +47,8 @@ public:
   caf::io::middleman_actor
   make_dialler(std::chrono::milliseconds patience) const;
 
+  net::node_prober make_prober() const;
+
   /// Returns COPPICE_ADDRESS for the commands of this node.
   std::string address_for_commands() const;
 
@@ -59,6 +62,7 @@ private:
   const node_config& config_;
   tls::keyring_ptr keys_;
   std::function<void()> stop_;
+  node_network* network_;
   trust_keeper_actor keeper_;
   directory_impl directory_;
   uint16_t port_number_ = 0;
