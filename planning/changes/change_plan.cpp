@@ -164,7 +164,7 @@ public:
     item.set_only_keeps(only_keeps(own));
     item.set_changes_start(changes_option(own, "start")
                            || ends_backoff(request, x));
-    set_spec(x, after.value(), item);
+    set_spec(x, own, after.value(), item);
     auto done
       = x.row.in_run() ? set_for_job_starts(x, request.change(), item) : ok();
     if (done)
@@ -203,12 +203,15 @@ private:
     return item;
   }
 
-  static void set_spec(const change_target& x, const proto::TaskSpec& after,
+  static void set_spec(const change_target& x, const proto::SpecChange& change,
+                       const proto::TaskSpec& after,
                        proto::ChangeCommand::Item& item) {
     if (!x.has_spec)
       return;
     describe_spec(after, *item.mutable_task());
     item.mutable_task()->set_spec(after.SerializeAsString());
+    item.set_needs_restart(!std::ranges::all_of(
+      changed_options(change, x.spec, after), applies_at_once));
     item.set_changes_outputs(!std::ranges::equal(
       x.spec.exec().files().outputs(), after.exec().files().outputs()));
   }
@@ -272,7 +275,7 @@ private:
       return error{ec::invalid_argument,
                    "too many of its jobs or pieces have individual options; "
                    "change them one by one"};
-    set_spec(x.value(), after.value(), add_item(x.value()));
+    set_spec(x.value(), change, after.value(), add_item(x.value()));
     return add_parts(x.value(), change);
   }
 

@@ -64,7 +64,8 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.adoptable = can_adopt && x.is_command() && !x.exclusive
                 && !x.spec->exec().ends_with_node();
   x.may_regenerate = what.may_regenerate();
-  x.reusable_from = what.reusable_from();
+  x.reusable_from
+    = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
   x.booked.size = size_of(*x.spec);
   x.slot_deadline = step.now + options_.slot_patience;
   x.checkpoints.resume_from(what.checkpoint());

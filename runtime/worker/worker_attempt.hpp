@@ -122,8 +122,7 @@ public:
   /// command keep using.
   const attempt_key run_key;
 
-  /// The lowest attempt number whose command or folder may be taken over; 0 for
-  /// none.
+  /// The lowest attempt number whose folder may be taken over; 0 for none.
   uint32_t reusable_from = 0;
   std::shared_ptr<const proto::TaskSpec> spec;
   bool exclusive = false;

@@ -26,6 +26,7 @@ bool is_usable_offer(const table_view& view, const proto::TaskRow& row,
   auto id = to_attempt_key(offer.id(), offer.attempt()).task;
   if (row.state() != proto::WAITING || row.has_job()
       || row.due_ms() == never_due_ms
+      || (offer.has_command() && offer.attempt() <= row.outdated_until())
       || offer.attempt() < first_reusable_attempt(view, id, row))
     return false;
   auto ended = get_attempt(view, id, offer.attempt());

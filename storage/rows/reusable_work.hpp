@@ -16,7 +16,7 @@ namespace coppice {
 
 /// Returns the number of the earliest attempt whose folder or command may be
 /// reused: no later attempt has saved anything, and the task has not been reset
-/// since.
+/// since. `TaskRow.outdated_until` rules out further commands.
 uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
                                 const proto::TaskRow& row);
 

@@ -54,6 +54,7 @@ spec_reader::describe_assignment(const table_view& view, const attempt_key& key,
   if (lease.has_checkpoint())
     *out.mutable_checkpoint() = lease.checkpoint();
   out.set_reusable_from(lease.reusable_from());
+  out.set_folders_from(lease.folders_from());
   auto encoded = get_spec(view, key.task);
   if (encoded && assigned_pattern_.match(*encoded)) {
     out.set_spec(encoded->data(), encoded->size());

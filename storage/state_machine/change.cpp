@@ -121,11 +121,15 @@ void change_row(context ctx, const task_id& id, proto::TaskRow row,
                 const change_item& x) {
   auto has_pieces = row.has_job() && !row.job().flow();
   row.set_is_outdated(true);
+  if (x.needs_restart())
+    outdate_attempts(ctx, row);
   if (row.parent() == 0)
     row.set_keep_ms(x.task().keep_ms());
   if (has_pieces)
     row.mutable_job()->set_may_fail(x.task().may_fail());
   if (is_piece(row)) {
+    if (!row.has_own_spec())
+      inherit_outdated(find_whole(ctx, id, row), row);
     row.set_has_own_spec(true);
     put_listed(ctx.view, task_list::changed_pieces, id);
   }
@@ -197,6 +201,7 @@ uint32_t mark_restarts(context ctx, const task_id& id) {
       if (!has_newer_spec(x, is_piece(x) ? find_whole(ctx, task, x) : nullptr))
         return;
       x.set_must_restart(true);
+      outdate_attempts(ctx, x);
       ++n;
     });
   return n;

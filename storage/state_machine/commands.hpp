@@ -500,6 +500,14 @@ bool is_same_spec(std::string_view a, std::string_view b);
 /// Returns what rows take from the spec in *x*.
 proto::TaskNeeds needs_of(context ctx, const proto::SubmitCommand::Item& x);
 
+/// Records a change that the attempts so far have missed. For a distributed
+/// job, call it before raising `spec_revision`.
+void outdate_attempts(context ctx, proto::TaskRow& row);
+
+/// Does the same for a piece, if its job has had such a change since the piece
+/// got its class.
+void inherit_outdated(const proto::TaskRow* job, proto::TaskRow& piece);
+
 /// Gives a task the class of its current spec, if it does not have that yet.
 /// @pre It is in no queue, and holds no lease.
 void update_needs(context ctx, const task_id& id, proto::TaskRow& row);

@@ -313,6 +313,15 @@ finish_item as_restart(finish_item x) {
   return x;
 }
 
+/// Returns the warning of the current attempt; empty if there is none.
+std::string warning_of(const proto::TaskRow& row, const finish_item& item) {
+  if (item.outcome() != proto::SUCCEEDED
+      || row.attempt() > row.outdated_until())
+    return item.warning();
+  return "its result comes from an attempt that began before its last change"
+         + (item.warning().empty() ? "" : "; " + item.warning());
+}
+
 /// Handles a report on an attempt that is not the current one.
 void refuse(context ctx, const task_id& id,
             const std::optional<proto::TaskRow>& row, const finish_item& item,
@@ -415,9 +424,9 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   if (outcome != proto::SUCCEEDED && get_format(ctx.view) >= resume_format)
     settle_work(ctx, id, row, item, attempt);
   touch(ctx, row);
-  if (!item.warning().empty() && get_format(ctx.view) >= resume_format) {
-    attempt.set_warning(
-      std::string{utf8_prefix(item.warning(), max_message_bytes)});
+  if (auto text = warning_of(row, item);
+      !text.empty() && get_format(ctx.view) >= resume_format) {
+    attempt.set_warning(std::string{utf8_prefix(text, max_message_bytes)});
     warn_wholes(ctx, id, row, attempt);
   }
   if ((item.has_taken_over() || item.has_unsaved_work())

@@ -6,6 +6,8 @@
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
+#include <algorithm>
+
 namespace coppice::state_machine {
 
 namespace {
@@ -44,8 +46,12 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
     return;
   if (auto head = get_checkpoint(ctx.view, id))
     *out.mutable_checkpoint() = std::move(*head);
-  if (get_format(ctx.view) >= offers_format)
-    out.set_reusable_from(first_reusable_attempt(ctx.view, id, *row));
+  if (get_format(ctx.view) < offers_format)
+    return;
+  auto first = first_reusable_attempt(ctx.view, id, *row);
+  out.set_reusable_from(std::max(first, row->outdated_until() + 1));
+  if (first < out.reusable_from())
+    out.set_folders_from(first);
 }
 
 } // namespace

@@ -112,6 +112,20 @@ proto::TaskNeeds needs_of(context ctx, const proto::SubmitCommand::Item& x) {
   return out;
 }
 
+void outdate_attempts(context ctx, proto::TaskRow& row) {
+  if (get_format(ctx.view) < lasting_changes_format)
+    return;
+  if (row.has_job())
+    row.set_restart_revision(row.spec_revision() + 1);
+  else
+    row.set_outdated_until(row.attempt());
+}
+
+void inherit_outdated(const proto::TaskRow* job, proto::TaskRow& piece) {
+  if (job && piece.spec_revision() < job->restart_revision())
+    piece.set_outdated_until(piece.attempt());
+}
+
 void update_needs(context ctx, const task_id& id, proto::TaskRow& row) {
   auto* job
     = is_piece(row) && !row.has_own_spec() ? find_whole(ctx, id, row) : nullptr;
@@ -122,6 +136,7 @@ void update_needs(context ctx, const task_id& id, proto::TaskRow& row) {
   if (!task_class)
     return;
   end_node_rule(ctx, id, row);
+  inherit_outdated(job, row);
   if (job)
     row.set_spec_revision(job->spec_revision());
   row.clear_is_outdated();
@@ -156,11 +171,14 @@ void continue_with_spec(context ctx, const task_id& id, proto::TaskRow& row,
       changed.set_has_other_outputs(true);
     *changed.mutable_needs() = needs_of(ctx, x);
     put_change(ctx.view, id, changed);
+    // A new priority may come from the run, and does not correct the job.
+    auto is_correction = get_format(ctx.view) < kept_changes_format
+                         || !is_same_but_for_priority(*old, x.spec());
+    if (is_correction)
+      outdate_attempts(ctx, row);
     if (x.has_pieces()) {
       row.set_spec_revision(row.spec_revision() + 1);
-      // A new priority may come from the run, and does not correct the job.
-      if (get_format(ctx.view) < kept_changes_format
-          || !is_same_but_for_priority(*old, x.spec()))
+      if (is_correction)
         drop_own_specs(ctx, parts_of(id, row));
     }
   }

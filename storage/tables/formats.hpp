@@ -107,8 +107,12 @@ inline constexpr uint32_t dependencies_format = 26;
 /// keeps the changes of pieces, and growing a task's memory ends its node rule.
 inline constexpr uint32_t kept_changes_format = 27;
 
+/// Adds which attempts began before a change. Workers that know this format
+/// enforce the time limits of attempts.
+inline constexpr uint32_t lasting_changes_format = 28;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = kept_changes_format;
+inline constexpr uint32_t tables_format = lasting_changes_format;
 
 } // namespace coppice
