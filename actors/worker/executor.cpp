@@ -55,6 +55,7 @@ void executor_state::init(executor_options xs) {
   strays_killed = retire_attempt_folders(paths, adopted, settings.saved_ends);
   auto runner_settings = runner_options_of(options);
   runner_settings.folders = find_reusable_folders(paths);
+  runner_settings.limits = read_time_limits(paths.data_dir);
   for (auto& [task, folder] : runner_settings.folders)
     if (folder.is_unsaved && options.room)
       options.room->recent()->add(unsaved_work_id(task), unsaved_work_bytes);

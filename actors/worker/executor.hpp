@@ -107,6 +107,7 @@ struct executor_state {
   void perform(worker_actions::start_run& x);
 
   void perform(worker_actions::stop_run& x);
+  void perform(worker_actions::warn_run& x);
 
   void perform(worker_actions::request_checkpoint& x);
 
@@ -129,6 +130,7 @@ struct executor_state {
   void perform(worker_actions::save_ends& x);
 
   void perform(worker_actions::forget_ends& x);
+  void perform(worker_actions::save_limits& x);
 
   void perform(worker_actions::quit& x);
 

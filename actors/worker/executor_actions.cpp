@@ -80,6 +80,11 @@ void executor_state::perform(worker_actions::stop_run& x) {
     on_run_event({x.key, run_ended{}}); // A "sleep" task has no control.
 }
 
+void executor_state::perform(worker_actions::warn_run& x) {
+  if (auto* control = control_of(x.key))
+    control->warn(x);
+}
+
 void executor_state::perform(worker_actions::request_checkpoint& x) {
   auto* control = control_of(x.key);
   if (control && x.is_wanted)
@@ -175,6 +180,10 @@ void executor_state::perform(worker_actions::save_ends& x) {
 
 void executor_state::perform(worker_actions::forget_ends&) {
   forget_last_words(paths.data_dir);
+}
+
+void executor_state::perform(worker_actions::save_limits& x) {
+  leave_time_limits(paths.data_dir, x.limits);
 }
 
 void executor_state::perform(worker_actions::quit&) {

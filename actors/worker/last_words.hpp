@@ -29,4 +29,11 @@ last_words read_last_words(const std::filesystem::path& data_dir);
 /// refused as the end of an attempt that has already ended.
 void forget_last_words(const std::filesystem::path& data_dir);
 
+/// Saves the time limits of commands for the next incarnation. Logs a failure.
+void leave_time_limits(const std::filesystem::path& data_dir,
+                       const proto::SavedLimits& x);
+
+/// Without the file, no limit is enforced until a leader has sent it again.
+proto::SavedLimits read_time_limits(const std::filesystem::path& data_dir);
+
 } // namespace coppice

@@ -48,6 +48,9 @@ public:
   ask_for_checkpoint(std::chrono::steady_clock::time_point may_wait_until)
     = 0;
 
+  /// Warns a command of its time limit.
+  virtual void warn(const worker_actions::warn_run&) {}
+
   /// Tells a command the number of the attempt that has taken it over.
   virtual void renumber(uint32_t) {}
 

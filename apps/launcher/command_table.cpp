@@ -158,6 +158,8 @@ void command_table::send_signal(const proto::SignalCommand& x) {
   }
   for (auto pid : targets)
     kill(pid, x.signal());
+  if (x.warned_after_ms() > 0)
+    command->record.mutable_started()->set_warned_after_ms(x.warned_after_ms());
 }
 
 void command_table::list() {

@@ -7,6 +7,14 @@
 
 namespace coppice {
 
+proto::TimeLimit time_limit_of(const clocks& x) {
+  proto::TimeLimit out;
+  out.set_limit_ms(x.attempt.count());
+  out.set_warn_after_ms(x.warn_after.count());
+  out.set_warn_signal(x.warn_signal);
+  return out;
+}
+
 std::string describe_timeout(proto::Reason why, const clocks& x) {
   if (why == proto::ATTEMPT_TIMEOUT)
     return "the attempt ran for too long"

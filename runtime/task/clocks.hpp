@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/cluster.pb.h"
 #include "proto/task.pb.h"
 
 #include <chrono>
@@ -34,6 +35,10 @@ struct clocks {
 
   bool operator==(const clocks&) const = default;
 };
+
+/// Returns the clocks that a worker enforces.
+/// @relates clocks
+proto::TimeLimit time_limit_of(const clocks& x);
 
 /// Error code of an attempt that has run for longer than `clocks::attempt`.
 inline constexpr auto attempt_timeout_code = "attempt_timeout";

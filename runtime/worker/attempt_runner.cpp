@@ -43,7 +43,7 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   if (kind == options_.kinds.end())
     return reject(step, key, "the node cannot run tasks of this kind");
   if (what.reusable_from() > 0 && spec->kind() == "exec"
-      && take_over(step, key, what.reusable_from()))
+      && take_over(step, key, what.reusable_from(), *spec))
     return;
   if (upload_deadline_)
     return reject(step, key, "the node is stopping");
@@ -67,6 +67,8 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.reusable_from
     = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
   x.booked.size = size_of(*x.spec);
+  if (x.spec->timeouts().has_attempt())
+    x.timer = attempt_timer{limit_in(*x.spec)};
   x.slot_deadline = step.now + options_.slot_patience;
   x.checkpoints.resume_from(what.checkpoint());
   queue_.push_back(key);
@@ -105,6 +107,7 @@ worker_attempt* attempt_runner::find(const attempt_key& key) {
 void attempt_runner::on_tick(worker_step& step) {
   abandon_overdue(step);
   stop_overdue(step);
+  enforce_limits(step);
   // A busy manager may have refused a chunk.
   for (auto& [key, x] : attempts_)
     transfer_chunk(step, x);
@@ -247,6 +250,7 @@ void attempt_runner::adopt(worker_step& step,
     x.spec = std::make_shared<proto::TaskSpec>(command.note.spec());
     x.booked = command.booked();
     x.adoptable = true;
+    restore_limit(x);
     x.may_regenerate = command.note.may_regenerate();
     x.checkpoints.set_resumed_bytes(command.note.resumed_bytes());
     if (command.stop != proto::REASON_UNSPECIFIED)

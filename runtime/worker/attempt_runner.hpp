@@ -42,6 +42,8 @@ struct runner_options {
   /// The attempt folders that earlier incarnations have left, and that later
   /// attempts may reuse.
   reusable_folders folders;
+  /// What the previous incarnation has saved.
+  proto::SavedLimits limits;
   std::function<uint64_t()> next_launch_id;
   std::chrono::milliseconds term_grace{10'000};
   std::chrono::milliseconds stop_budget{15'000};
@@ -180,8 +182,11 @@ public:
 
   /// Adds the pending updates of attempts to a report; see
   /// `attempt_table::fill`.
-  void fill(proto::Report& x) {
-    table_.fill(x);
+  void fill(proto::Report& x);
+
+  /// Returns whether a report should not wait for the next tick.
+  bool has_urgent_updates() const {
+    return table_.urgent() || !confirmed_.empty();
   }
 
   /// Returns the products whose tasks have ended since the last call, each with
@@ -209,6 +214,8 @@ private:
   // -- member types -----------------------------------------------------------
 
   using attempt_end = proto::FinishCommand::Item;
+
+  using time_limits = google::protobuf::RepeatedPtrField<proto::TimeLimit>;
 
   /// What must be cleaned up for an attempt once its end is acknowledged.
   struct remains {
@@ -251,14 +258,14 @@ private:
   /// of an earlier attempt on this node.
   /// @returns Whether the assignment needs no further handling.
   bool take_over(worker_step& step, const attempt_key& key,
-                 uint32_t reusable_from);
+                 uint32_t reusable_from, const proto::TaskSpec& spec);
 
   /// Returns whether a new attempt could take over the command of *key*, or its
   /// success.
   bool has_offer(const attempt_key& key) const;
 
   void take_over_command(worker_step& step, worker_attempt& x,
-                         const attempt_key& key);
+                         const attempt_key& key, const proto::TaskSpec& spec);
 
   void take_over_success(worker_step& step, const attempt_key& from,
                          const attempt_key& key);
@@ -291,6 +298,7 @@ private:
 
   void handle(worker_step& step, worker_attempt& x, run_transfers& event);
 
+  void handle(worker_step& step, worker_attempt& x, run_exited& event);
   void handle(worker_step& step, worker_attempt& x, run_succeeded& event);
 
   void handle(worker_step& step, worker_attempt& x, run_may_stop& event);
@@ -344,6 +352,23 @@ private:
   /// checkpoints a stopping node cannot wait for any longer.
   void abandon_overdue(worker_step& step);
 
+  // -- time limits (attempt_runner_limits.cpp) --------------------------------
+
+  static proto::TimeLimit limit_in(const proto::TaskSpec& x);
+
+  /// Gives an adopted command the limit that it had.
+  void restore_limit(worker_attempt& x) const;
+
+  /// @returns Whether any limit differs.
+  bool change_limits(const time_limits& xs);
+
+  /// Changes, saves and confirms limits.
+  void on_limits(worker_step& step, const time_limits& xs);
+
+  void save_limits(worker_step& step);
+
+  void enforce_limits(worker_step& step);
+
   // -- evictions --------------------------------------------------------------
 
   /// Asks an attempt for a checkpoint, and stops it once that is saved.
@@ -390,7 +415,7 @@ private:
 
   // -- member variables -------------------------------------------------------
 
-  /// `options_.folders` is updated as attempts start and end.
+  /// `options_.folders` and `options_.limits` are kept up to date.
   runner_options options_;
 
   attempt_table table_;
@@ -423,6 +448,9 @@ private:
 
   /// The current keys of attempts by their `run_key`, where these differ.
   std::map<attempt_key, attempt_key> renumbered_;
+
+  /// The changed limits that the next report confirms.
+  std::map<attempt_key, proto::TimeLimit> confirmed_;
 
   /// Whether the leader reads the offers in a hello.
   bool leader_takes_offers_ = false;

@@ -24,6 +24,11 @@ void attempt_runner::on_connected(worker_step& step,
     drop(step, to_attempt_key(ref));
   for (auto& ref : welcome.cancelled())
     stop(step, to_attempt_key(ref), proto::CANCEL_REQUESTED);
+  if (change_limits(welcome.limits())
+      || welcome.delegates_limits() != options_.limits.are_delegated()) {
+    options_.limits.set_are_delegated(welcome.delegates_limits());
+    save_limits(step);
+  }
   // Skip some version numbers, because chunks of an earlier incarnation may
   // still be in transit.
   constexpr uint32_t gap = 1'000;

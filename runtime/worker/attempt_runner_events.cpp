@@ -56,10 +56,12 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_started& event) {
   x.enter(attempt_phase::running);
   // An adopted command got its slot from an earlier incarnation.
-  if (x.got_slot_at == time_point{})
+  auto is_adopted = x.got_slot_at == time_point{};
+  if (is_adopted)
     x.got_slot_at = step.now
                     - std::chrono::milliseconds{
                       std::max<int64_t>(step.wall_ms - event.at_ms, 0)};
+  x.timer.start(is_adopted ? x.got_slot_at : step.now, event.warned_after_ms);
   if (event.lacks_checkpoint)
     x.checkpoints.set_resumed_bytes(-1);
   if (event.taken_over && !x.taken_over)
@@ -125,6 +127,8 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_succeeded&) {
   x.enter(attempt_phase::storing);
+  run_exited exited;
+  handle(step, x, exited);
   // Cancel a pending move: running the task again would waste its success.
   if (is_move(x.stop_reason()))
     x.stop.reset();
@@ -221,10 +225,11 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
                                 attempt_end end) {
   if (x.stop) {
     auto kind = options_.kinds.find(x.spec->kind());
-    mark_stopped(end, x.stop->reason,
-                 kind == options_.kinds.end()
-                   ? clocks{}
-                   : effective_clocks(*x.spec, kind->second));
+    auto limits = kind == options_.kinds.end()
+                    ? clocks{}
+                    : effective_clocks(*x.spec, kind->second);
+    limits.attempt = std::chrono::milliseconds{x.timer.limit().limit_ms()};
+    mark_stopped(end, x.stop->reason, limits);
   }
   if (x.stop_reason() == proto::TASK_REGENERATED && x.regeneration)
     *end.mutable_regeneration() = *x.regeneration;

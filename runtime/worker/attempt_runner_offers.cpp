@@ -61,7 +61,8 @@ bool attempt_runner::has_offer(const attempt_key& key) const {
 }
 
 bool attempt_runner::take_over(worker_step& step, const attempt_key& key,
-                               uint32_t reusable_from) {
+                               uint32_t reusable_from,
+                               const proto::TaskSpec& spec) {
   attempt_key from{key.task, table_.latest(key.task)};
   if (from.attempt >= key.attempt)
     return false;
@@ -77,17 +78,18 @@ bool attempt_runner::take_over(worker_step& step, const attempt_key& key,
   }
   step.write_log(log::level::info, "continues the command of {} as attempt {}",
                  to_string(from), key.attempt);
-  move_cleanup_entry(step, from, key);
   if (x)
-    take_over_command(step, *x, key);
+    take_over_command(step, *x, key, spec);
   else
     take_over_success(step, from, key);
+  move_cleanup_entry(step, from, key);
   step.add(worker_actions::schedule_flush{});
   return true;
 }
 
 void attempt_runner::take_over_command(worker_step& step, worker_attempt& x,
-                                       const attempt_key& key) {
+                                       const attempt_key& key,
+                                       const proto::TaskSpec& spec) {
   table_.renumber(x.key, key);
   if (!x.taken_over)
     x.taken_over.emplace().set_attempt(x.key.attempt);
@@ -98,6 +100,12 @@ void attempt_runner::take_over_command(worker_step& step, worker_attempt& x,
   attempts_.insert(std::move(entry));
   x.was_offered = false;
   x.got_slot_at = step.now;
+  // The assignment is newer than any order for the earlier attempt.
+  auto limit = limit_in(spec);
+  limit.set_change(x.timer.limit().change());
+  x.timer.change(limit);
+  if (x.timer.is_changed())
+    save_limits(step);
   x.checkpoints.renumber(key);
   transfer_chunk(step, x);
 }

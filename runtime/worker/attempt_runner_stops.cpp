@@ -30,6 +30,7 @@ bool may_finish_saving(const worker_attempt& x, proto::Reason why) {
 
 void attempt_runner::on_stop_orders(worker_step& step,
                                     const proto::StopAttempts& x) {
+  on_limits(step, x.limits());
   proto::RegenerationRow asked;
   asked.set_cause(proto::ASKED);
   asked.set_reason(x.why());
@@ -59,7 +60,8 @@ void attempt_runner::stop(worker_step& step, const attempt_key& key,
 void attempt_runner::stop(worker_step& step, worker_attempt& x,
                           proto::Reason why) {
   auto is_flushing = x.phase() == attempt_phase::flushing;
-  if (is_flushing && is_move(why))
+  if ((is_flushing && is_move(why))
+      || (why == proto::ATTEMPT_TIMEOUT && x.timer.is_finished()))
     return; // It has ended by itself.
   auto& order = x.stop ? *x.stop : x.stop.emplace();
   if (outranks(why, order.reason))

@@ -80,6 +80,9 @@ void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
   // revokes it.
   if (is_success() && is_move(why) && grace.count() > 0)
     return;
+  // Likewise for `run_exited`.
+  if (why == proto::ATTEMPT_TIMEOUT && has_end() && !is_stopped())
+    return;
   stop_ = why;
   end_write_wait(step);
   is_killed_ = is_killed_ || grace.count() == 0;
@@ -113,7 +116,8 @@ void command_steps::on_request_withdrawn(command_step& step) {
 
 // -- the process --------------------------------------------------------------
 
-void command_steps::on_started(command_step& step, int64_t at_ms) {
+void command_steps::on_started(command_step& step, int64_t at_ms,
+                               int64_t warned_after_ms) {
   enter(command_phase::running);
   if (copies_)
     copies_->start(step.now, is_adopted_);
@@ -122,7 +126,8 @@ void command_steps::on_started(command_step& step, int64_t at_ms) {
     writes_.emplace(step.now - std::chrono::milliseconds{age_ms});
     poll_at_ = step.now;
   }
-  step.emit(run_started{at_ms, origin_.lacks_checkpoint, origin_.taken_over});
+  step.emit(run_started{at_ms, origin_.lacks_checkpoint, origin_.taken_over,
+                        warned_after_ms});
 }
 
 void command_steps::on_not_started(command_step& step, attempt_end end) {
@@ -181,10 +186,16 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   // Either the command itself was killed, or a process that it waited for.
   if (exit.saw_oom_kill && end_.exit_status() == 128 + SIGKILL)
     end_.set_out_of_memory(true);
+  if (exit.how.is_unstopped() && stop_ == proto::ATTEMPT_TIMEOUT) {
+    stop_ = proto::REASON_UNSPECIFIED;
+    is_killed_ = false;
+  }
   if (end_.outcome() == proto::SUCCEEDED && exit.how.is_unstopped()
       && !is_killed_ && (!is_stopped() || is_move(stop_))) {
     stop_ = proto::REASON_UNSPECIFIED;
     step.emit(run_succeeded{});
+  } else if (!is_stopped()) {
+    step.emit(run_exited{});
   }
   if (is_success())
     warn_of_missing_outputs(record(), end_);

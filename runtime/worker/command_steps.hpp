@@ -83,7 +83,9 @@ public:
 
   // -- the process ------------------------------------------------------------
 
-  void on_started(command_step& step, int64_t at_ms);
+  /// See `CommandStarted`.
+  void on_started(command_step& step, int64_t at_ms,
+                  int64_t warned_after_ms = 0);
 
   /// The job `fetch_inputs` or the launch has failed.
   void on_not_started(command_step& step, attempt_end end);

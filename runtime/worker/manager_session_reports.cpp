@@ -50,7 +50,7 @@ void manager_session::on_flush(worker_step& step) {
     step.add(worker_actions::schedule_flush{delay});
   } else {
     flushed_at_ = step.now;
-    while (runner_.table().urgent() && may_send_report())
+    while (runner_.has_urgent_updates() && may_send_report())
       send_report(step);
     if (is_pull_outdated(step))
       send_pull(step);
@@ -105,7 +105,7 @@ void manager_session::on_ack(worker_step& step, uint64_t number,
   // reports.
   backoff_.found();
   runner_.on_acknowledged(step, number);
-  if (runner_.table().urgent() || is_pull_outdated(step))
+  if (runner_.has_urgent_updates() || is_pull_outdated(step))
     step.add(worker_actions::schedule_flush{});
   quit_if_done(step);
 }

@@ -24,6 +24,8 @@ struct run_started {
   bool lacks_checkpoint = false;
   /// Set if the attempt has taken over the files of an earlier attempt.
   std::optional<proto::TakenOver> taken_over{};
+  /// See `CommandStarted`.
+  int64_t warned_after_ms = 0;
 };
 
 /// The attempt has made progress.
@@ -58,6 +60,10 @@ struct run_transfers {
   /// The outputs cannot be stored until the file store has free space.
   bool awaits_store = false;
 };
+
+/// The command exited before any stop reached it, so it has kept its time
+/// limit. `run_succeeded` implies this event.
+struct run_exited {};
 
 /// The command succeeded before any stop reached it, so moving the attempt
 /// would waste its result. After this event, only a stop without a grace period
@@ -127,7 +133,7 @@ struct run_event {
   using content
     = std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
                    run_reached_peak, run_measured, run_unsaved, run_transfers,
-                   run_succeeded, run_may_stop, run_delays_drain,
+                   run_exited, run_succeeded, run_may_stop, run_delays_drain,
                    run_wrote_restart_files, run_left_folder,
                    run_near_memory_limit, run_ended>;
 

@@ -7,6 +7,7 @@
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/invariant.hpp"
 #include "runtime/worker/attempt_phase.hpp"
+#include "runtime/worker/attempt_timer.hpp"
 #include "runtime/worker/checkpoint_transfers.hpp"
 #include "runtime/worker/eviction_list.hpp"
 
@@ -145,6 +146,8 @@ public:
   bool awaits_store = false;
 
   // -- stopping ---------------------------------------------------------------
+
+  attempt_timer timer;
 
   eviction_list evictions;
   /// The reason for a requested regeneration, which is reported with the

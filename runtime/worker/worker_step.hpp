@@ -60,6 +60,14 @@ struct stop_run {
   proto::Reason why;
 };
 
+/// Sends a command its `--warn-signal`.
+struct warn_run {
+  attempt_key key;
+  std::string signal;
+  /// The command's running time.
+  int64_t after_ms = 0;
+};
+
 struct request_checkpoint {
   attempt_key key;
   /// False withdraws the request.
@@ -164,6 +172,11 @@ struct save_ends {
 /// Removes the saved ends.
 struct forget_ends {};
 
+/// Saves the time limits of commands for the next incarnation.
+struct save_limits {
+  proto::SavedLimits limits;
+};
+
 /// Ends the EXECUTOR.
 struct quit {};
 
@@ -179,7 +192,7 @@ struct write_log {
 namespace coppice {
 
 using worker_action = std::variant<
-  worker_actions::start_run, worker_actions::stop_run,
+  worker_actions::start_run, worker_actions::stop_run, worker_actions::warn_run,
   worker_actions::request_checkpoint, worker_actions::renumber_run,
   worker_actions::sync_folders, worker_actions::confirm_checkpoint,
   worker_actions::release_attempts, worker_actions::schedule_search,
@@ -189,7 +202,8 @@ using worker_action = std::variant<
   worker_actions::save_chunk, worker_actions::announce_slots,
   worker_actions::schedule_flush, worker_actions::announce_shards,
   worker_actions::set_lease_end, worker_actions::save_ends,
-  worker_actions::forget_ends, worker_actions::quit, worker_actions::write_log>;
+  worker_actions::forget_ends, worker_actions::save_limits,
+  worker_actions::quit, worker_actions::write_log>;
 
 /// The handling of one event. The caller fills in the time and the state of the
 /// node, and afterwards performs the actions in order.

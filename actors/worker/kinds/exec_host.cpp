@@ -4,8 +4,10 @@
 #include "actors/worker/kinds/exec_host.hpp"
 
 #include "actors/worker/kinds/oom_kills.hpp"
+#include "runtime/os/log.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/worker/command_end.hpp"
 
@@ -47,6 +49,18 @@ public:
   void
   ask_for_checkpoint(std::chrono::steady_clock::time_point until) override {
     caf::anon_send(host_, want_checkpoint{id_, true, until});
+  }
+
+  void warn(const worker_actions::warn_run& what) override {
+    auto number = parse_signal(what.signal);
+    if (!number)
+      return log::warn("exec_host cannot warn {}: {}", to_string(what.key),
+                       number.error().message);
+    signal_command x;
+    x.signal.set_id(id_);
+    x.signal.set_signal(number.value());
+    x.signal.set_warned_after_ms(what.after_ms);
+    caf::anon_send(host_, std::move(x));
   }
 
   void renumber(uint32_t attempt) override {
@@ -194,7 +208,7 @@ void exec_host_state::started(exec_attempt& x,
                               const proto::CommandStarted& how) {
   x.process = how;
   begin_usage(x);
-  x.steps.on_started(step, how.at_ms());
+  x.steps.on_started(step, how.at_ms(), how.warned_after_ms());
   if (how.peak_bytes() > 0)
     step.emit(run_reached_peak{how.peak_bytes()});
   if (!needs_frequent_measuring(x))
@@ -269,6 +283,10 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
   return {
     [st](start_exec& x) { st->on_start(x); },
     [st](const stop_command& x) { st->on_stop(x); },
+    [st](const signal_command& x) {
+      if (auto* y = st->find(x.signal.id()); y && y->process.can_attach())
+        st->self->send(st->options.launcher, x);
+    },
     [st](const want_checkpoint& x) {
       st->handle(x.id, [&](auto& y) {
         if (x.is_wanted)

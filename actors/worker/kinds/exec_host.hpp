@@ -155,11 +155,12 @@ using transfer_warnings = guarded<std::map<uint64_t, std::string>>;
 /// The EXEC_HOST of a node, which supervises all attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
   caf::reacts_to<start_exec>, caf::reacts_to<stop_command>,
-  caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
-  caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
-  caf::reacts_to<transfer_update>, caf::reacts_to<transfer_done>,
-  caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
-  caf::reacts_to<files_polled>, caf::reacts_to<renumber_command>,
+  caf::reacts_to<signal_command>, caf::reacts_to<want_checkpoint>,
+  caf::reacts_to<checkpoint_refused>, caf::reacts_to<checkpoint_read>,
+  caf::reacts_to<memory_read>, caf::reacts_to<transfer_update>,
+  caf::reacts_to<transfer_done>, caf::reacts_to<hold_command>,
+  caf::reacts_to<fit_checked>, caf::reacts_to<files_polled>,
+  caf::reacts_to<renumber_command>,
   caf::replies_to<inspect_command>::with<proto::Reply>,
   caf::reacts_to<caf::tick_atom>>;
 

@@ -1,0 +1,78 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// How a worker enforces the time limits of commands.
+
+#include "runtime/spec/kind_table.hpp"
+#include "runtime/worker/attempt_runner.hpp"
+
+namespace coppice {
+
+proto::TimeLimit attempt_runner::limit_in(const proto::TaskSpec& x) {
+  return time_limit_of(effective_clocks(x, {}));
+}
+
+void attempt_runner::restore_limit(worker_attempt& x) const {
+  x.timer = attempt_timer{limit_in(*x.spec)};
+  // A takeover saves the limit first, so the saved number may be higher.
+  for (auto& saved : options_.limits.items())
+    if (auto key = to_attempt_key(saved.ref());
+        key.task == x.key.task && key.attempt >= x.key.attempt)
+      x.timer.change(saved);
+}
+
+bool attempt_runner::change_limits(const time_limits& xs) {
+  auto differs = false;
+  for (auto& limit : xs)
+    if (auto* x = find(to_attempt_key(limit.ref())); x && !x->stop)
+      differs |= x->timer.change(limit);
+  return differs;
+}
+
+void attempt_runner::on_limits(worker_step& step, const time_limits& xs) {
+  if (change_limits(xs))
+    save_limits(step);
+  // The leader repeats a limit that has overtaken its assignment.
+  for (auto& limit : xs)
+    if (auto* x = find(to_attempt_key(limit.ref()))) {
+      (confirmed_[x->key] = limit).set_is_too_late(x->stop.has_value());
+      step.add(worker_actions::schedule_flush{});
+    }
+}
+
+void attempt_runner::save_limits(worker_step& step) {
+  options_.limits.clear_items();
+  for (auto& [key, x] : attempts_)
+    if (x.timer.is_changed())
+      assign_ref(
+        *(*options_.limits.add_items() = x.timer.limit()).mutable_ref(), key);
+  step.add(worker_actions::save_limits{options_.limits});
+}
+
+void attempt_runner::enforce_limits(worker_step& step) {
+  if (!options_.limits.are_delegated())
+    return;
+  for (auto& [key, x] : attempts_) {
+    using action = attempt_timer::action;
+    auto due = x.is_working() ? x.timer.poll(step.now) : action::none;
+    if (due == action::warn)
+      step.add(worker_actions::warn_run{key, x.timer.limit().warn_signal(),
+                                        x.timer.warned_after_ms()});
+    else if (due == action::stop)
+      stop(step, x, proto::ATTEMPT_TIMEOUT);
+  }
+}
+
+void attempt_runner::handle(worker_step&, worker_attempt& x, run_exited&) {
+  x.timer.finish();
+  if (x.stop_reason() == proto::ATTEMPT_TIMEOUT)
+    x.stop.reset();
+}
+
+void attempt_runner::fill(proto::Report& x) {
+  table_.fill(x);
+  for (auto& [key, limit] : std::exchange(confirmed_, {}))
+    *x.add_confirmed() = std::move(limit);
+}
+
+} // namespace coppice
