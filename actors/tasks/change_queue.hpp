@@ -10,8 +10,8 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <deque>
-#include <set>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -26,17 +26,24 @@ struct change_queue {
     int stale_plans = 0;
   };
 
+  /// The reply to a committed change, which waits for the workers.
+  struct pending_reply {
+    proto::Reply reply;
+    caf::typed_response_promise<proto::Reply> promise;
+    /// The attempts that the change concerns.
+    std::vector<attempt_key> attempts;
+    caf::actor_clock::time_point deadline;
+  };
+
   /// Each request is planned from the outcome of the previous one, so only the
   /// first has a command in flight.
   std::deque<request> requests;
 
+  std::vector<pending_reply> replies;
+
   /// Until this time, a new lease may still carry the timeouts from before the
   /// last change.
   caf::actor_clock::time_point recent_until;
-
-  /// Attempts that must restart. Their workers get the order once they report
-  /// that the attempt has started.
-  std::set<attempt_key> restarts;
 };
 
 } // namespace coppice

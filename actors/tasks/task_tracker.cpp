@@ -48,6 +48,8 @@ result<> task_tracker_state::init(task_tracker_options xs,
       book.adopt(key, x.worker, x.limits,
                  total_left(x.limits, x.first_leased_ms), now);
       watch(key, x.worker);
+      if (x.must_restart)
+        orders.add_restart(key);
     }
     if (book.size() > 0)
       log::info("{} takes over {} leases from the previous leader",
@@ -163,7 +165,6 @@ void task_tracker_state::finished(const attempt_key& key,
   }
   // Repeated or not, the attempt has ended.
   book.erase(key);
-  changes.restarts.erase(key);
   if (fate.state() == proto::WAITING)
     waits(key.task, fate.due_ms());
 }
@@ -243,7 +244,7 @@ void task_tracker_state::on_granted(granted_leases& xs) {
                self->clock().now());
     watch(key, who);
     if (self->clock().now() < changes.recent_until)
-      follow_change(key);
+      follow_change(key, false);
   }
 }
 
@@ -302,6 +303,8 @@ void task_tracker_state::on_tick() {
     propose_verdicts(x);
   expire(book.tick(self->clock().now()));
   send_warnings();
+  send_orders();
+  answer_changes(self->clock().now());
   review_silences();
   give_up_unconfirmed();
   wake();
@@ -338,7 +341,7 @@ void task_tracker_state::expire(const std::vector<lease_book::expiry>& xs) {
   std::map<std::pair<std::string, proto::Reason>, size_t> counts;
   for (auto& x : xs) {
     if (x.is_warning) {
-      due_warnings.insert(x.key);
+      orders.add_warning(x.key);
       continue;
     }
     if (!x.final) {

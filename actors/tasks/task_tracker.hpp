@@ -8,6 +8,7 @@
 #include "actors/tasks/task_messages.hpp"
 #include "actors/tasks/task_tracker_options.hpp"
 #include "planning/move_book.hpp"
+#include "planning/tracking/attempt_orders.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/lease/hello_order.hpp"
 #include "runtime/lease/lease_book.hpp"
@@ -226,17 +227,22 @@ struct task_tracker_state {
   void on_changed(const task_id& id, const proto::Outcome& outcome,
                   proto::Reply reply);
 
-  /// Makes the attempts of a task, or of its pieces, follow the tables.
-  /// @returns Whether one of them is being stopped.
-  bool follow_change(const task_id& id);
+  /// Makes the running attempts follow the first request, and removes it.
+  void complete_change(const task_id& id, proto::Reply reply);
 
-  void follow_change(const attempt_key& key);
+  /// Makes an attempt follow the tables.
+  /// @param sends_limit Sends its time limit even if that is unchanged.
+  void follow_change(const attempt_key& key, bool sends_limit);
 
-  /// Sends the warning signals of `due_warnings` to the connected workers.
+  /// Sends the replies whose limits are confirmed, or whose deadline is *now*.
+  void answer_changes(caf::actor_clock::time_point now);
+
+  // -- parts: orders (task_tracker_orders.cpp) --------------------------------
+
+  /// Sends the limits and restarts that are due.
+  void send_orders();
+
   void send_warnings();
-
-  /// Tells a worker to save and stop an attempt, if that is due.
-  void order_restart(const attempt_key& key);
 
   // -- handlers: regenerations (task_tracker_regenerations.cpp) ---------------
 
@@ -476,8 +482,7 @@ struct task_tracker_state {
 
   std::map<std::string, worker> workers;
 
-  /// Attempts whose warning signal has not reached their worker.
-  std::set<attempt_key> due_warnings;
+  attempt_orders orders;
 
   hello_order hellos;
 

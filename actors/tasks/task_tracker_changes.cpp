@@ -12,6 +12,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <utility>
@@ -24,6 +25,42 @@ constexpr size_t max_waiting_changes = 1'000;
 
 /// How often a change is planned while its plan keeps turning out to be stale.
 constexpr int max_stale_plans = 10;
+
+/// How long the reply to a change waits for workers to confirm a time limit.
+constexpr std::chrono::seconds limit_confirmation_timeout{2};
+
+bool changes_time_limit(const proto::SpecChange& x) {
+  return changes_option(x, "attempt_timeout")
+         || changes_option(x, "warn_signal")
+         || changes_option(x, "warn_before");
+}
+
+/// Returns the running attempts of a task, or of its pieces.
+std::vector<attempt_key>
+attempts_of(const tables& store, const lease_book& book, const task_id& id) {
+  auto row = store.read(
+    [&](const table_view& view, uint64_t) { return get_task(view, id); });
+  if (!row || !row.value() || row.value()->job().flow())
+    return {};
+  auto ids
+    = row.value()->has_job() ? parts_of(id, *row.value()) : id_range{id, 1};
+  return book.held_between(ids.first, ids.last());
+}
+
+void add_delivery_notes(const attempt_orders::delivery& x,
+                        proto::ChangeReply& out) {
+  if (x.is_too_late)
+    out.add_notes("an attempt is already being stopped; if the task ends as a "
+                  "result, retry it");
+  if (auto& nodes = x.unconfirmed_nodes; !nodes.empty())
+    out.add_notes(
+      "warning: node " + *nodes.begin()
+      + (nodes.size() > 1
+           ? " and " + std::to_string(nodes.size() - 1) + " more have"
+           : " has")
+      + " not confirmed the new time limit; the old one applies there until "
+        "the change arrives");
+}
 
 } // namespace
 
@@ -41,7 +78,7 @@ caf::result<proto::Reply> task_tracker_state::on_change(proto::Request& x) {
 }
 
 void task_tracker_state::propose_next_change() {
-  for (auto& all = changes.requests; !all.empty(); all.pop_front()) {
+  for (auto& all = changes.requests; !all.empty();) {
     change_plan plan;
     auto reply = read_tables(
       *store, [&](const table_view& view, proto::Reply& out) -> result<> {
@@ -54,7 +91,10 @@ void task_tracker_state::propose_next_change() {
         return ok();
       });
     if (reply.has_error() || !plan.command.has_change()) {
-      all.front().promise.deliver(std::move(reply));
+      // A repeated request changes nothing, but the workers may still be
+      // behind.
+      auto id = parse_task_id(reply.change().id());
+      complete_change(id ? id.value() : task_id{}, std::move(reply));
       continue;
     }
     plan.command.set_by(all.front().by);
@@ -78,62 +118,67 @@ void task_tracker_state::on_changed(const task_id& id,
   else if (outcome.has_error() || changed.has_error())
     reply = refusal(
       to_error(changed.has_error() ? changed.error() : outcome.error()));
-  // Update the running attempts even if it is unknown whether the change was
-  // committed.
-  auto is_stopping = follow_change(id);
-  if (reply.has_change() && is_stopping)
-    reply.mutable_change()->add_notes("an attempt is already being stopped; if "
-                                      "the task ends as a result, retry it");
   if (reply.has_change() && first.what.now())
     reply.mutable_change()->add_notes(
       changed.restarts() == 0 ? "nothing needs a restart"
       : changed.restarts() == 1
         ? "its attempt is being restarted"
         : std::to_string(changed.restarts()) + " attempts are being restarted");
-  first.promise.deliver(std::move(reply));
-  changes.requests.pop_front();
+  // Even if it is unknown whether the change was committed.
+  complete_change(id, std::move(reply));
   propose_next_change();
 }
 
-bool task_tracker_state::follow_change(const task_id& id) {
-  changes.recent_until = self->clock().now() + options.lease;
-  auto row = store->read(
-    [&](const table_view& view, uint64_t) { return get_task(view, id); });
-  if (!row || !row.value() || row.value()->job().flow())
-    return false;
-  auto ids
-    = row.value()->has_job() ? parts_of(id, *row.value()) : id_range{id, 1};
-  auto is_stopping = false;
-  for (auto& key : book.held_between(ids.first, ids.last())) {
-    is_stopping |= book.find(key)->stopping.has_value();
-    follow_change(key);
-  }
-  return is_stopping;
+void task_tracker_state::complete_change(const task_id& id,
+                                         proto::Reply reply) {
+  auto now = self->clock().now();
+  auto& request = changes.requests.front();
+  auto attempts = attempts_of(*store, book, id);
+  changes.recent_until = now + options.lease;
+  for (auto& key : attempts)
+    follow_change(key, changes_time_limit(request.what.change()));
+  changes.replies.push_back({std::move(reply), request.promise,
+                             std::move(attempts),
+                             now + limit_confirmation_timeout});
+  changes.requests.pop_front();
+  send_orders();
+  answer_changes(now);
 }
 
-void task_tracker_state::follow_change(const attempt_key& key) {
-  auto found = store->read(
-    [&](const table_view& view, uint64_t) { return get_lease(view, key); });
-  if (!found)
+void task_tracker_state::follow_change(const attempt_key& key,
+                                       bool sends_limit) {
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    auto x = get_lease(view, key);
+    if (!x)
+      return;
+    if (auto& old = book.find(key)->limits;
+        sends_limit || old.attempt != x->limits.attempt
+        || old.warn_after != x->limits.warn_after
+        || old.warn_signal != x->limits.warn_signal)
+      orders.add_limit(time_limit_of(view, *x));
+    x->limits.is_patient &= !x->cancel_requested && !client_of(x->worker.node);
+    book.change_limits(key, x->limits,
+                       total_left(x->limits, x->first_leased_ms),
+                       self->clock().now());
+    if (x->must_restart)
+      orders.add_restart(key);
+  });
+  if (!read)
     log::error("{} cannot read a task that was changed: {}", options.group,
-               to_string(found.error()));
-  if (!found || !found.value())
-    return;
-  auto& x = *found.value();
-  x.limits.is_patient &= !x.cancel_requested && !client_of(x.worker.node);
-  book.change_limits(key, x.limits, total_left(x.limits, x.first_leased_ms),
-                     self->clock().now());
-  if (!x.must_restart)
-    return;
-  changes.restarts.insert(key);
-  order_restart(key);
+               to_string(read.error()));
 }
 
-void task_tracker_state::order_restart(const attempt_key& key) {
-  // A worker ignores the order until the command runs.
-  if (auto* held = book.find(key);
-      held && held->started_ms != 0 && changes.restarts.erase(key) > 0)
-    stop_attempt(held->worker, key, proto::PREEMPTED);
+void task_tracker_state::answer_changes(caf::actor_clock::time_point now) {
+  for (auto& x : std::exchange(changes.replies, {})) {
+    auto delivery = orders.delivery_of(book, x.attempts);
+    if (!delivery.unconfirmed_nodes.empty() && now < x.deadline) {
+      changes.replies.push_back(std::move(x));
+      continue;
+    }
+    if (x.reply.has_change())
+      add_delivery_notes(delivery, *x.reply.mutable_change());
+    x.promise.deliver(std::move(x.reply));
+  }
 }
 
 } // namespace coppice

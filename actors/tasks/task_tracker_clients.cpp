@@ -179,6 +179,11 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       for (auto& line : explain_state(task.value(), wall_clock_ms(),
                                       held && held->started_ms == 0))
         out.add_lines(std::move(line));
+      if (held && !held->stopping
+          && orders.is_restarting({id.value(), task.value().attempt()}))
+        out.add_lines(
+          "its restart for 'change --now' waits until the command has saved a "
+          "checkpoint; to restart it without one, cancel and retry it");
       if (auto line = explain_wait({id.value(), task.value().attempt()}))
         out.add_lines(std::move(*line));
       if (auto line = explain_node_wait(view, task.value()); !line.empty())

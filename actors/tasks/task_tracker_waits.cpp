@@ -31,6 +31,7 @@ void drop_ended(const table_view& view, std::vector<task_id>& open) {
 
 task_tracker_state::~task_tracker_state() {
   refuse_waits();
+  answer_changes(caf::actor_clock::time_point::max());
   for (auto& x : changes.requests)
     x.promise.deliver(refusal(ec::deadline_exceeded,
                               "the leader of " + options.group + " changes"));

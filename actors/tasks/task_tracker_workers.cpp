@@ -14,6 +14,7 @@
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -175,6 +176,7 @@ proto::Welcome task_tracker_state::welcome(const proto::Hello& x,
   proto::Welcome result;
   result.set_lease_ms(options.lease.count());
   result.set_shards(shards);
+  result.set_delegates_limits(true);
   if (said.has_error()) {
     *result.mutable_error() = said.error();
     log::warn("{} refuses node {}: {}", options.group, x.node(),
@@ -255,7 +257,9 @@ void task_tracker_state::reconcile(const proto::Hello& x,
     for (auto& lease : get_leases_of(view, x.node())) {
       leased[{lease.task, lease.attempt}] = lease.cancel_requested;
       if (lease.must_restart)
-        changes.restarts.insert({lease.task, lease.attempt});
+        orders.add_restart({lease.task, lease.attempt});
+      if (get_change_count(view) > 0)
+        *out.add_limits() = time_limit_of(view, lease);
     }
     for (auto& key : held)
       if (leased.contains(key))
@@ -318,14 +322,16 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
         key,
         std::chrono::milliseconds{std::max(x.sent_ms(), report.started_ms())
                                   - report.started_ms()},
-        now);
+        now, w->format >= lasting_changes_format);
     book.transfers(key, report.transfer(), now);
     book.details(key, report);
-    if (!changes.restarts.empty())
-      order_restart(key);
     if (report.has_progress())
       book.progress(key, std::move(*report.mutable_progress()), now);
   }
+  for (auto& limit : x.confirmed())
+    orders.confirm(limit);
+  if (x.confirmed_size() > 0)
+    answer_changes(now);
   if (x.finishes_size() == 0)
     return renew(std::move(ack));
   proto::FinishCommand ended;
@@ -351,11 +357,11 @@ void task_tracker_state::complete_end(const std::string& node,
   auto may_be_node = evidence_of(x) == node_evidence::bad && !x.out_of_memory()
                      && !client_of(node) && workers.size() > 1;
   x.set_avoid_ms(may_be_node ? max_node_rule_wait.count() : 0);
-  // The worker knows the limits only as they were at the start.
+  // The worker knows the leader's limits only as they were at the start.
   if (auto* held = book.find(to_attempt_key(x.id(), x.attempt()));
       held
       && (x.reason() == proto::TOTAL_TIMEOUT || x.reason() == proto::STALLED
-          || x.reason() == proto::ATTEMPT_TIMEOUT))
+          || (x.reason() == proto::ATTEMPT_TIMEOUT && held->stopping)))
     *x.mutable_error() = stopped(x.reason(), held->limits).error();
 }
 

@@ -157,13 +157,20 @@ void lease_book::started(const attempt_key& key, int64_t started_ms,
 }
 
 void lease_book::running(const attempt_key& key,
-                         std::chrono::milliseconds so_far, time_point now) {
+                         std::chrono::milliseconds so_far, time_point now,
+                         bool is_delegated) {
   auto i = entries_.find(key);
-  if (i == entries_.end() || i->second.running_since)
+  if (i == entries_.end())
     return;
-  i->second.running_since = to_book(now) - clamp_lease_timeout(so_far);
-  if (i->second.facts.limits.attempt.count() > 0)
-    schedule(key, i->second);
+  auto& x = i->second;
+  // Another version of the worker may have adopted the command.
+  if (std::exchange(x.facts.is_limit_delegated, is_delegated) == is_delegated
+      && x.running_since)
+    return;
+  if (!x.running_since)
+    x.running_since = to_book(now) - clamp_lease_timeout(so_far);
+  if (x.facts.limits.attempt.count() > 0)
+    schedule(key, x);
 }
 
 bool lease_book::progress(const attempt_key& key, proto::Progress x,
@@ -440,7 +447,8 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
     stalls = std::max<book_time>(stalls, now_ + limits_.tick);
   if (limits.stall.count() > 0 && stalls < result.at)
     result = {stalls, proto::STALLED};
-  if (auto end = end_of_attempt(x); x.running_since && end != never) {
+  if (auto end = end_of_attempt(x);
+      x.running_since && end != never && !x.facts.is_limit_delegated) {
     auto warns = !limits.warn_signal.empty() && !x.is_warned && end > now_;
     auto at
       = warns ? *x.running_since + clamp_lease_timeout(limits.warn_after) : end;

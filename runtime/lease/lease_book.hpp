@@ -83,6 +83,8 @@ public:
     int64_t started_ms = 0;
     /// Whether an earlier leader leased it, and may know of a start.
     bool adopted = false;
+    /// Its worker enforces `clocks::attempt` and sends the warning.
+    bool is_limit_delegated = false;
     /// Last progress that was reported.
     proto::Progress progress;
     /// See `AttemptReport`.
@@ -156,8 +158,9 @@ public:
 
   /// Records that the command of *key* has been running for *so_far*, which
   /// starts its attempt clock. The first report counts.
+  /// @param is_delegated See `held::is_limit_delegated`.
   void running(const attempt_key& key, std::chrono::milliseconds so_far,
-               time_point now);
+               time_point now, bool is_delegated = false);
 
   /// Records progress. The stall clock restarts if it differs from the last one
   /// in more than its time. Unknown keys are ignored.

@@ -4,9 +4,11 @@
 // Task queries about attempts and nodes.
 
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/query/task_query.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -51,6 +53,13 @@ std::optional<std::string> kind_name_of(const table_view& view,
 }
 
 } // namespace
+
+proto::TimeLimit time_limit_of(const table_view& view, const lease_view& x) {
+  auto out = time_limit_of(x.limits);
+  assign_ref(*out.mutable_ref(), attempt_key{x.task, x.attempt});
+  out.set_change(get_change_count(view));
+  return out;
+}
 
 std::vector<lease_view> get_leases(const table_view& view) {
   std::vector<lease_view> out;

@@ -72,6 +72,9 @@ struct lease_view {
   bool must_restart = false;
 };
 
+/// Returns the time limit of a lease, for its worker.
+proto::TimeLimit time_limit_of(const table_view& view, const lease_view& x);
+
 /// Returns all leases.
 std::vector<lease_view> get_leases(const table_view& view);
 

@@ -2,10 +2,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "actors/tasks/task_tracker.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <utility>
 
-// The part of the TASK_TRACKER that warns commands of their attempt timeout.
+// The part of the TASK_TRACKER that sends the `attempt_orders`.
 
 namespace coppice {
 
@@ -28,15 +29,22 @@ proto::LogRequest warning_request(const attempt_key& key, const clocks& x) {
 
 } // namespace
 
+void task_tracker_state::send_orders() {
+  for (auto& [who, order] : orders.take_due(book, self->clock().now())) {
+    auto* w = find_worker(who.node, who.incarnation);
+    if (w && w->format < lasting_changes_format)
+      orders.drop_limits(book, who);
+    if (w && w->connected)
+      self->send(w->handle, std::move(order));
+  }
+}
+
 void task_tracker_state::send_warnings() {
-  for (auto key : std::exchange(due_warnings, {})) {
+  for (auto key : orders.take_warnings(book)) {
     auto* held = book.find(key);
-    if (!held || held->stopping || held->ended
-        || held->limits.warn_signal.empty())
-      continue;
     auto* w = find_worker(held->worker.node, held->worker.incarnation);
     if (!w || !w->connected) {
-      due_warnings.insert(key);
+      orders.add_warning(key);
       continue;
     }
     self
@@ -45,9 +53,9 @@ void task_tracker_state::send_warnings() {
       .then(
         [this, key](const proto::Reply& reply) {
           if (reply.has_error())
-            due_warnings.insert(key);
+            orders.add_warning(key);
         },
-        [this, key](const caf::error&) { due_warnings.insert(key); });
+        [this, key](const caf::error&) { orders.add_warning(key); });
   }
 }
 
