@@ -29,7 +29,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
                                   std::shared_ptr<const tables> db,
                                   state_replicator_actor log) {
   options = xs;
-  proposed_at = leads_since = self->clock().now();
+  proposed_at = self->clock().now();
   store = std::move(db);
   replicator = std::move(log);
   book = lease_book{{.lease = xs.lease,
@@ -41,13 +41,13 @@ result<> task_tracker_state::init(task_tracker_options xs,
   schedule_tick(self, options.tick);
   return store->read([&](const table_view& view, uint64_t) {
     auto now = self->clock().now();
-    inherited_date_ms = get_time(view).date_ms;
+    sessions = worker_sessions{now, get_time(view).date_ms};
     for (auto& x : get_leases(view)) {
       attempt_key key{x.task, x.attempt};
       x.limits.is_patient &= !x.cancel_requested && !client_of(x.worker.node);
       book.adopt(key, x.worker, x.limits,
                  total_left(x.limits, x.first_leased_ms), now);
-      watch(key, x.worker);
+      watch(key);
       if (x.must_restart)
         orders.add_restart(key);
     }
@@ -68,9 +68,8 @@ task_tracker_state::total_left(const clocks& limits,
          - std::chrono::milliseconds{state_now() - first_leased_ms};
 }
 
-void task_tracker_state::watch(const attempt_key& key, const worker_key& who) {
+void task_tracker_state::watch(const attempt_key& key) {
   unconfirmed.emplace_back(self->clock().now(), key);
-  holders.insert(who);
 }
 
 void task_tracker_state::propose(proto::Command x, outcome_handler f) {
@@ -122,7 +121,7 @@ void task_tracker_state::note_end(const proposed_end& x,
                                   const proto::FinishOutcome::Item& fate,
                                   attempt_ends& out) {
   // The hot path: successes, and nothing has failed.
-  if (failing.empty() && x.says != node_evidence::bad)
+  if (!sessions.has_failures() && x.says != node_evidence::bad)
     return;
   if (fate.fenced() || fate.repeated())
     return;
@@ -141,13 +140,9 @@ void task_tracker_state::note_end(const proposed_end& x,
     end.ran_for = std::chrono::milliseconds{row.value()->ended_ms()
                                             - row.value()->leased_ms()};
     end.why = x.why;
-    failing.insert(end.node);
-  } else if (failing.count(end.node) == 0) {
-    return;
-  } else if (end.says == node_evidence::good) {
-    failing.erase(end.node);
   }
-  out.items.push_back(std::move(end));
+  if (sessions.record_end(end.node, end.says))
+    out.items.push_back(std::move(end));
 }
 
 void task_tracker_state::tell_ends(attempt_ends xs) {
@@ -179,11 +174,6 @@ void task_tracker_state::waits(const task_id& id, int64_t due_ms) {
     mark_ready({{id.product, row.value()->task_class()}});
 }
 
-int64_t task_tracker_state::last_sign_of(const worker_key& x) {
-  auto* known = find_worker(x.node, x.incarnation);
-  return known ? known->heard_ms : inherited_date_ms;
-}
-
 void task_tracker_state::give_up(const std::vector<verdict>& xs) {
   if (xs.empty())
     return;
@@ -194,12 +184,13 @@ void task_tracker_state::give_up(const std::vector<verdict>& xs) {
         auto earlier
           = attempts_before(view, key.task, key.attempt, max_fleet_losses);
         auto& item = *ended.add_items() = judgement(key, *held, why, earlier);
-        item.set_is_spared(fleet_nodes.contains(held->worker.node)
+        item.set_is_spared(cluster.is_in_fleet(held->worker.node)
                            && is_spared_on_fleet(why, earlier));
         if (auto head = get_checkpoint(view, key.task))
           add_checkpoint(*head, item);
         if (auto row = get_task(view, key.task))
-          item.set_held_ms(held_until(*row, last_sign_of(held->worker)));
+          item.set_held_ms(
+            held_until(*row, sessions.last_sign_of(held->worker)));
       }
   });
   if (!read)
@@ -242,7 +233,7 @@ void task_tracker_state::on_granted(granted_leases& xs) {
     x.limits.is_patient &= !client_of(x.node);
     book.grant(key, who, x.limits, total_left(x.limits, x.first_leased_ms),
                self->clock().now());
-    watch(key, who);
+    watch(key);
     if (self->clock().now() < changes.recent_until)
       follow_change(key, false);
   }
@@ -256,31 +247,24 @@ void task_tracker_state::on_undelivered(const undelivered_leases& xs) {
 }
 
 void task_tracker_state::on_lead(const lead_change& x) {
-  alone = x.alone;
-  leading = x.ready;
-  if (!leading)
+  lead = x;
+  if (!lead.ready)
     refuse_waits();
 }
 
 void task_tracker_state::on_nodes(const node_news& x) {
-  cluster_time = x.time;
+  cluster.update(*x.rows, x.time);
   std::vector<verdict> lost;
   std::set<std::string> written_off;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& row : *x.rows) {
-      auto card = decode_card(row.card);
-      if (!card.fleet().empty())
-        fleet_nodes.insert(row.start.node);
-      if (row.state == node_state::forgotten)
-        node_rows.erase(row.start.node);
-      else
-        (node_rows[row.start.node] = row).card = std::string{};
       if (row.hold || row.state == node_state::forgotten)
         written_off.insert(row.start.node);
       book.restarting(row.start.node, is_restarting(row), self->clock().now());
       if (!proves_end(row))
         continue;
 
+      auto card = decode_card(row.card);
       for (auto& key : book.held_by(row.start))
         if (!is_exclusive(view, key.task)
             && !(card.adopts() && may_be_adopted(view, key.task)))
@@ -312,7 +296,7 @@ void task_tracker_state::on_tick() {
   // For the ends that nobody announces, such as those of skipped jobs.
   schedule_wait_review();
   sweep();
-  if (leading && book.size() > 0 && options.date_interval.count() > 0
+  if (lead.ready && book.size() > 0 && options.date_interval.count() > 0
       && self->clock().now() - proposed_at >= options.date_interval)
     propose({}, [](proto::Outcome&) { /* The next one follows. */ });
 }
@@ -330,7 +314,7 @@ movable_answer task_tracker_state::on_movable(const movable_question& x) {
 
 void task_tracker_state::on_move(const move_order& x) {
   for (auto& key : x.items)
-    if (auto* held = leading ? book.find(key) : nullptr) {
+    if (auto* held = lead.ready ? book.find(key) : nullptr) {
       moves.told(key, state_now());
       stop_attempt(held->worker, key, proto::PREEMPTED);
     }
@@ -414,8 +398,8 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
     [self](const overdue_tasks& xs) { self->state.on_overdue(xs); },
     [self](const lead_change& x) { self->state.on_lead(x); },
     [self](const cluster_facts& x) {
-      self->state.shards = x.shards;
-      self->state.caps = x.limits;
+      self->state.cluster.shards = x.shards;
+      self->state.cluster.caps = x.limits;
     },
     [self](const node_news& x) { self->state.on_nodes(x); },
     [self](local_job_scheduler_actor& x) {

@@ -9,8 +9,9 @@
 #include "actors/tasks/task_tracker_options.hpp"
 #include "planning/move_book.hpp"
 #include "planning/tracking/attempt_orders.hpp"
+#include "planning/tracking/cluster_info.hpp"
+#include "planning/tracking/worker_sessions.hpp"
 #include "runtime/batch.hpp"
-#include "runtime/lease/hello_order.hpp"
 #include "runtime/lease/lease_book.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/query/firing_walk.hpp"
@@ -49,18 +50,6 @@ using task_tracker_impl
 /// each have their own file.
 struct task_tracker_state {
   // -- member types -----------------------------------------------------------
-
-  /// A node that said hello since this leader started.
-  struct worker {
-    worker_actor handle;
-    uint64_t incarnation = 0;
-    uint64_t connection = 0;
-    bool connected = false;
-    /// When the node was last heard from, Unix time in milliseconds.
-    int64_t heard_ms = 0;
-    /// See `Hello`.
-    uint32_t format = 0;
-  };
 
   /// An attempt that has ended, and why.
   struct verdict {
@@ -147,9 +136,6 @@ struct task_tracker_state {
   caf::result<proto::ReportAck> on_report(proto::Report& x);
 
   caf::result<proto::ReportAck> renew(proto::ReportAck ack);
-
-  /// Adds what the node must do if it is being drained.
-  void add_orders(const std::string& node, proto::ReportAck& out) const;
 
   caf::result<proto::CheckpointOutcome> on_save(proto::SaveCheckpoint& x);
 
@@ -272,8 +258,8 @@ struct task_tracker_state {
 
   // -- parts: leases and clocks -----------------------------------------------
 
-  /// Waits for *who* to confirm a lease that is in the book.
-  void watch(const attempt_key& key, const worker_key& who);
+  /// Waits for its worker to confirm a lease that is in the book.
+  void watch(const attempt_key& key);
 
   /// Returns the state time of the shard.
   int64_t state_now() const;
@@ -302,9 +288,6 @@ struct task_tracker_state {
   /// Announces a task that waits for its next attempt, unless it pauses first.
   /// @param due_ms End of its pause; 0 if there is none.
   void waits(const task_id& id, int64_t due_ms);
-
-  /// Returns when a worker was last known to live, Unix time in milliseconds.
-  int64_t last_sign_of(const worker_key& x);
 
   /// Ends attempts, whatever their nodes say.
   void give_up(const std::vector<verdict>& xs);
@@ -367,8 +350,6 @@ struct task_tracker_state {
                     const proto::LeaseOutcome& outcome,
                     std::set<attempt_key>& held, proto::Welcome& out);
 
-  bool is_drained(const std::string& node) const;
-
   /// Returns how long a task waits for the node that reports this end.
   uint64_t node_wait_ms(const proto::FinishCommand::Item& x);
 
@@ -376,7 +357,8 @@ struct task_tracker_state {
 
   // -- parts: workers ---------------------------------------------------------
 
-  worker* find_worker(const std::string& node, uint64_t incarnation);
+  /// Does nothing if the worker is not connected.
+  void send_to(const worker_key& who, proto::StopAttempts order);
 
   void stop_attempt(const worker_key& where, const attempt_key& key,
                     proto::Reason why);
@@ -464,8 +446,6 @@ struct task_tracker_state {
 
   task_tracker_options options;
 
-  caf::actor_clock::time_point leads_since;
-
   std::shared_ptr<const tables> store;
 
   state_replicator_actor replicator;
@@ -480,18 +460,18 @@ struct task_tracker_state {
   /// Unconfirmed leases, by the time at which the wait began.
   std::deque<std::pair<caf::actor_clock::time_point, attempt_key>> unconfirmed;
 
-  std::map<std::string, worker> workers;
+  worker_sessions sessions;
+
+  /// The actors of the connected sessions, by node.
+  std::map<std::string, worker_actor> workers;
+
+  cluster_info cluster;
 
   attempt_orders orders;
-
-  hello_order hellos;
 
   move_book moves;
 
   change_queue changes;
-
-  /// Date of the last entry before this leader, Unix time in milliseconds.
-  int64_t inherited_date_ms = 0;
 
   caf::actor_clock::time_point proposed_at;
 
@@ -505,12 +485,6 @@ struct task_tracker_state {
 
   bool asks_for_room = false;
 
-  /// Workers that have held a lease since this leader started.
-  std::set<worker_key> holders;
-
-  /// Nodes with a failed attempt since their last success.
-  std::set<std::string> failing;
-
   /// Wall clock minus state time at the last review of dates.
   int64_t reviewed_shift = std::numeric_limits<int64_t>::min() / 2;
 
@@ -519,25 +493,8 @@ struct task_tracker_state {
 
   bool waking = false;
 
-  /// Whether no other member could lead.
-  bool alone = false;
-
-  /// The list of nodes, without their cards.
-  std::map<std::string, node_entry> node_rows;
-
-  /// Those of them that are in a fleet, until this shard forgets them, too.
-  std::set<std::string> fleet_nodes;
-
-  /// Clock for the deadlines in `node_rows`.
-  std::shared_ptr<const state_clock> cluster_time;
-
-  /// Number of shards in the cluster.
-  uint32_t shards = 1;
-
-  limits_by_product caps;
-
-  /// Whether this manager leads, as it does when the TASK_TRACKER starts.
-  bool leading = true;
+  /// This manager leads when the TASK_TRACKER starts.
+  lead_change lead{.ready = true};
 
   std::map<uint64_t, end_wait> waits_for_ends;
 

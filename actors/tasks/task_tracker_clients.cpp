@@ -224,16 +224,16 @@ proto::Reply task_tracker_state::nodes() {
   return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
     for (auto& row : get_nodes(view)) {
       auto leased = book.count({row.name(), row.incarnation()});
-      auto* w = find_worker(row.name(), row.incarnation());
+      auto* w = sessions.find({row.name(), row.incarnation()});
       // Nobody misses a scheduling client that is gone.
-      if ((client_of(row.name()) && leased == 0 && !(w && w->connected))
+      if ((client_of(row.name()) && leased == 0 && !(w && w->is_connected))
           || is_private_client(row.name()) || is_forgotten(row))
         continue;
       auto& out = *reply.mutable_nodes()->add_nodes();
       describe_node(row, out);
       out.set_leased(static_cast<uint32_t>(leased));
       if (w) {
-        out.set_connected(w->connected);
+        out.set_connected(w->is_connected);
         out.set_heard_ms(w->heard_ms);
       }
     }

@@ -27,9 +27,9 @@ constexpr auto firings_pause = std::chrono::hours{1};
 
 void task_tracker_state::sweep() {
   auto now = self->clock().now();
-  if (!leading)
+  if (!lead.ready)
     next_sweep = std::max(next_sweep, now);
-  if (!leading || forgetting || now < next_sweep)
+  if (!lead.ready || forgetting || now < next_sweep)
     return;
   auto found = store->read([&](const table_view& view, uint64_t) {
     return walk.step(view, state_now(), now - next_sweep);
@@ -96,12 +96,9 @@ void task_tracker_state::pause_sweep() {
 }
 
 bool task_tracker_state::is_forgotten(const proto::NodeRow& x) {
-  auto* w = find_worker(x.name(), x.incarnation());
-  auto is_gone = client_of(x.name())
-                   ? is_private_client(x.name())
-                   : !node_rows.empty() && !node_rows.contains(x.name());
-  return is_gone && !(w && w->connected)
-         && book.count({x.name(), x.incarnation()}) == 0;
+  const worker_key who{x.name(), x.incarnation()};
+  return cluster.is_gone(who.node) && !sessions.is_connected(who)
+         && book.count(who) == 0;
 }
 
 void task_tracker_state::forget_nodes() {
@@ -119,12 +116,11 @@ void task_tracker_state::forget_nodes() {
   propose(command, [this, names](proto::Outcome&) {
     for (auto& node : names) {
       workers.erase(node);
-      if (node_rows.contains(node))
+      sessions.close(node, !cluster.find(node));
+      if (cluster.find(node))
         continue;
       bury_older({node, std::numeric_limits<uint64_t>::max()});
-      hellos.forget(node);
-      failing.erase(node);
-      fleet_nodes.erase(node);
+      cluster.forget(node);
     }
   });
 }

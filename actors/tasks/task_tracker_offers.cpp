@@ -26,7 +26,7 @@ void task_tracker_state::add_offers(const proto::Hello& x,
   proto::FinishCommand missing;
   auto read = store->read([&](const table_view& view, uint64_t) {
     *out.mutable_offers()
-      = leases_for_offers(view, x, caps, is_drained(x.node()));
+      = leases_for_offers(view, x, cluster.caps, cluster.is_drained(x.node()));
     for (auto& key : undelivered_for_offers(view, x))
       *missing.add_items() = judge_missing(key, book.find(key));
   });
@@ -71,7 +71,7 @@ void task_tracker_state::grant_offers(const proto::LeaseCommand& proposed,
         *spec, get_kind(view, spec->kind()).value_or(proto::KindInfo{}));
       book.grant(key, who, times, total_left(times, lease.first_leased_ms()),
                  self->clock().now());
-      watch(key, who);
+      watch(key);
       held.erase({key.task, item.offer().attempt()});
       held.insert(key);
     }
@@ -83,14 +83,9 @@ void task_tracker_state::grant_offers(const proto::LeaseCommand& proposed,
 
 // -- waiting for a node -------------------------------------------------------
 
-bool task_tracker_state::is_drained(const std::string& node) const {
-  auto row = node_rows.find(node);
-  return row != node_rows.end() && row->second.hold.has_value();
-}
-
 uint64_t task_tracker_state::node_wait_ms(const proto::FinishCommand::Item& x) {
   if (!x.has_unsaved_work() || x.reason() != proto::NODE_STOPPED
-      || fleet_nodes.contains(x.reporter()) || is_drained(x.reporter()))
+      || cluster.is_in_fleet(x.reporter()) || cluster.is_drained(x.reporter()))
     return 0;
   auto work = read_stake(to_attempt_key(x.id(), x.attempt()));
   if (!work)
@@ -102,7 +97,7 @@ uint64_t task_tracker_state::node_wait_ms(const proto::FinishCommand::Item& x) {
 }
 
 void task_tracker_state::stop_waiting_for(const std::set<std::string>& nodes) {
-  if (nodes.empty() || !leading)
+  if (nodes.empty() || !lead.ready)
     return;
   auto until_ms
     = state_now() + std::max(options.lease, options.patience).count();

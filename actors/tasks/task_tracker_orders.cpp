@@ -31,24 +31,21 @@ proto::LogRequest warning_request(const attempt_key& key, const clocks& x) {
 
 void task_tracker_state::send_orders() {
   for (auto& [who, order] : orders.take_due(book, self->clock().now())) {
-    auto* w = find_worker(who.node, who.incarnation);
-    if (w && w->format < lasting_changes_format)
+    if (auto* w = sessions.find(who); w && w->format < lasting_changes_format)
       orders.drop_limits(book, who);
-    if (w && w->connected)
-      self->send(w->handle, std::move(order));
+    send_to(who, std::move(order));
   }
 }
 
 void task_tracker_state::send_warnings() {
   for (auto key : orders.take_warnings(book)) {
     auto* held = book.find(key);
-    auto* w = find_worker(held->worker.node, held->worker.incarnation);
-    if (!w || !w->connected) {
+    if (!sessions.is_connected(held->worker)) {
       orders.add_warning(key);
       continue;
     }
     self
-      ->request(w->handle, options.log_timeout,
+      ->request(workers.at(held->worker.node), options.log_timeout,
                 warning_request(key, held->limits))
       .then(
         [this, key](const proto::Reply& reply) {

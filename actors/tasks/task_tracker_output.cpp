@@ -7,7 +7,6 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "runtime/health/health_limits.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/output_end.hpp"
 #include "storage/query/task_query.hpp"
@@ -91,21 +90,20 @@ void task_tracker_state::ask_node(
   std::function<proto::Reply(proto::Reply)> f,
   caf::typed_response_promise<proto::Reply> promise) {
   auto w = workers.find(node);
-  if (w == workers.end()
-      && self->clock().now() < leads_since + node_reconnect_time) {
+  if (sessions.is_expected(node, self->clock().now())) {
     promise.deliver(
       refusal(ec::not_leader,
               "node " + node + " has not connected to the new leader yet"));
     return;
   }
-  if (w == workers.end() || !w->second.connected) {
+  if (w == workers.end()) {
     promise.deliver(f(
       refusal(ec::unreachable, std::string{"the "} + what + " of attempt "
                                  + std::to_string(x.attempt()) + " is on node "
                                  + node + ", which is not connected")));
     return;
   }
-  self->request(w->second.handle, options.log_timeout, x)
+  self->request(w->second, options.log_timeout, x)
     .then(
       [f, promise](proto::Reply& reply) mutable {
         promise.deliver(f(std::move(reply)));

@@ -57,26 +57,23 @@ task_tracker_state::awaited_command
 task_tracker_state::weigh(const attempt_key& key, const stake& work) const {
   auto& held = *book.find(key);
   auto& who = held.worker;
-  const observed_silence seen{
-    who.incarnation,
-    book.silence_of(key).value(),
-    held.adopted && !workers.contains(who.node),
-    wall_clock_ms(),
-    cluster_time ? cluster_time->at(self->clock().now()) : 0,
-    work.ends_with_node,
-    !node_rows.empty()};
+  const observed_silence seen{who.incarnation,
+                              book.silence_of(key).value(),
+                              held.adopted && !sessions.contains(who.node),
+                              wall_clock_ms(),
+                              cluster.time_at(self->clock().now()),
+                              work.ends_with_node,
+                              cluster.has_list()};
   const patience_limits limits{options.lease, options.patience,
                                options.down_after};
-  auto row = node_rows.find(who.node);
-  auto counted = effective_silence(
-    seen, row == node_rows.end() ? nullptr : &row->second, limits);
+  auto counted = effective_silence(seen, cluster.find(who.node), limits);
   auto silent = std::max(seen.unheard, counted.length);
   auto work_at_risk = milliseconds{state_now() - work.since_ms} - silent;
   auto left = [&](bool gains) {
     return patience_for(work_at_risk, counted.node, gains, limits)
            - counted.length;
   };
-  return {work, silent, left(work.has_try || fleet_nodes.contains(who.node)),
+  return {work, silent, left(work.has_try || cluster.is_in_fleet(who.node)),
           left(false)};
 }
 

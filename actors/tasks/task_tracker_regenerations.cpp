@@ -47,8 +47,7 @@ task_tracker_state::regenerate(const proto::RegenerateTaskRequest& x) {
       order.set_reason(proto::TASK_REGENERATED);
       order.set_why(x.reason());
       assign_ref(*order.add_refs(), key);
-      if (auto* w = find_worker(who.node, who.incarnation); w && w->connected)
-        self->send(w->handle, std::move(order));
+      send_to(who, std::move(order));
       return ok();
     });
 }
@@ -73,7 +72,7 @@ result<> task_tracker_state::may_regenerate(const table_view& view,
   if (!held->checkpoint_refused.empty())
     return refuse("its last checkpoint was not saved: "
                   + held->checkpoint_refused);
-  auto* w = find_worker(held->worker.node, held->worker.incarnation);
+  auto* w = sessions.find(held->worker);
   if (w && w->format < resume_format)
     return refuse(held->worker.node
                   + " runs an older version, which cannot regenerate tasks");

@@ -38,7 +38,7 @@ task_tracker_state::~task_tracker_state() {
 }
 
 caf::result<proto::Reply> task_tracker_state::get(proto::GetRequest& x) {
-  if (x.wait_ms() == 0 || !leading
+  if (x.wait_ms() == 0 || !lead.ready
       || waits_for_ends.size() >= options.max_waits)
     return get_reply(*store, x, live_amendment(), options.history.keep);
   auto open = parse_ids(x.ids());

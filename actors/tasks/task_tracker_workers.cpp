@@ -5,14 +5,12 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "runtime/health/node_rules.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/lease/judgement.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/reconcile.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/retry_policy.hpp"
-#include "runtime/text/duration.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -48,32 +46,28 @@ bool was_reported(const table_view& view, const attempt_key& key) {
 
 // -- connections --------------------------------------------------------------
 
-task_tracker_state::worker*
-task_tracker_state::find_worker(const std::string& node, uint64_t incarnation) {
-  auto i = workers.find(node);
-  return i != workers.end() && i->second.incarnation == incarnation ? &i->second
-                                                                    : nullptr;
+void task_tracker_state::send_to(const worker_key& who,
+                                 proto::StopAttempts order) {
+  if (sessions.is_connected(who))
+    self->send(workers.at(who.node), std::move(order));
 }
 
 void task_tracker_state::stop_attempt(const worker_key& where,
                                       const attempt_key& key,
                                       proto::Reason why) {
-  auto* w = find_worker(where.node, where.incarnation);
-  if (!w || !w->connected)
-    return;
   proto::StopAttempts order;
   order.set_reason(why);
   assign_ref(*order.add_refs(), key);
-  self->send(w->handle, std::move(order));
+  send_to(where, std::move(order));
 }
 
 void task_tracker_state::on_down(const caf::down_msg& x) {
-  for (auto& [node, w] : workers) {
-    if (!w.connected || w.handle.address() != x.source)
+  for (auto i = workers.begin(); i != workers.end();) {
+    if ((i++)->second.address() != x.source)
       continue;
+    auto node = workers.extract(std::prev(i)).key();
     // This does not prove that it is dead: its leases last until they expire.
-    w.connected = false;
-    auto leases = book.count({node, w.incarnation});
+    auto leases = book.count(sessions.disconnect(node));
     // Scheduling clients have no connection: they ask again, or they do not.
     if (client_of(node) && leases == 0)
       continue;
@@ -87,8 +81,7 @@ void task_tracker_state::on_down(const caf::down_msg& x) {
 
 caf::result<proto::Welcome> task_tracker_state::on_hello(proto::Hello& x,
                                                          worker_actor& from) {
-  if (!hellos.admit({x.node(), x.incarnation()}, from ? from.id() : 0,
-                    x.connection())) {
+  if (!sessions.admit(x, from ? from.id() : 0)) {
     proto::Welcome refused;
     set_error(
       *refused.mutable_error(),
@@ -129,7 +122,6 @@ proto::RegisterCommand task_tracker_state::hand_over(const proto::Hello& x) {
     for (auto& ref : x.holds()) {
       if (!book.hand_over(to_attempt_key(ref), who, self->clock().now()))
         continue;
-      holders.insert(who);
       auto& item = *out.add_adopted();
       *item.mutable_id() = ref.task();
       item.set_attempt(ref.attempt());
@@ -161,8 +153,7 @@ void task_tracker_state::register_node(
     if (outcome.has_error())
       *outcome.mutable_register_()->mutable_error() = outcome.error();
     else if (may_repeat && offers.items_size() > 0
-             && hellos.is_latest({x->node(), x->incarnation()},
-                                 from ? from.id() : 0, x->connection())
+             && sessions.is_latest(*x, from ? from.id() : 0)
              && has_blocked_offer(*x, outcome.register_().offers()))
       return register_node(x, {}, from, promise, false);
     promise.deliver(welcome(*x, from, offers, outcome.register_()));
@@ -175,7 +166,7 @@ proto::Welcome task_tracker_state::welcome(const proto::Hello& x,
                                            const proto::RegisterOutcome& said) {
   proto::Welcome result;
   result.set_lease_ms(options.lease.count());
-  result.set_shards(shards);
+  result.set_shards(cluster.shards);
   result.set_delegates_limits(true);
   if (said.has_error()) {
     *result.mutable_error() = said.error();
@@ -185,16 +176,15 @@ proto::Welcome task_tracker_state::welcome(const proto::Hello& x,
   }
   bury_older({x.node(), x.incarnation()});
   attempt_ends released;
-  if (failing.count(x.node()) > 0)
+  if (sessions.record_end(x.node(), node_evidence::nothing))
     for (auto& ref : said.released())
       released.items.push_back({x.node(), from_ref(ref)});
   tell_ends(std::move(released));
   for (auto i = 0; i < said.fates_size(); ++i)
     if (said.fates(i).state() == proto::WAITING)
       waits(from_ref(said.released(i)), said.fates(i).due_ms());
-  auto& w = workers[x.node()];
-  w = worker{from, x.incarnation(), x.connection(),
-             true, wall_clock_ms(), x.format()};
+  sessions.open(x, wall_clock_ms());
+  workers[x.node()] = from;
   self->monitor(from);
   book.heard({x.node(), x.incarnation()}, self->clock().now());
   std::set<attempt_key> held;
@@ -229,9 +219,8 @@ proto::FinishCommand task_tracker_state::take_last_words(proto::Hello& x) {
 
 void task_tracker_state::give_up_older(const worker_key& x) {
   std::vector<verdict> lost;
-  auto i = holders.lower_bound({x.node, 0});
-  for (; i != holders.end() && *i < x; ++i)
-    for (auto& key : book.held_by(*i))
+  for (auto& older : book.holders_before(x))
+    for (auto& key : book.held_by(older))
       lost.push_back({key, proto::NODE_GONE});
   if (!lost.empty())
     log::warn("{} gives up {} attempts on node {}: it has restarted",
@@ -240,11 +229,8 @@ void task_tracker_state::give_up_older(const worker_key& x) {
 }
 
 void task_tracker_state::bury_older(const worker_key& x) {
-  auto i = holders.lower_bound({x.node, 0});
-  while (i != holders.end() && *i < x) {
-    book.node_gone(*i);
-    i = holders.erase(i);
-  }
+  for (auto& older : book.holders_before(x))
+    book.node_gone(older);
 }
 
 void task_tracker_state::reconcile(const proto::Hello& x,
@@ -297,17 +283,16 @@ void task_tracker_state::reconcile(const proto::Hello& x,
 caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
   proto::ReportAck ack;
   ack.set_number(x.number());
-  ack.set_shards(shards);
-  add_orders(x.node(), ack);
-  auto* w = find_worker(x.node(), x.incarnation());
+  ack.set_shards(cluster.shards);
+  auto now = self->clock().now();
+  cluster.add_drain_orders(x.node(), now, ack);
+  auto* w = sessions.heard({x.node(), x.incarnation()}, wall_clock_ms());
   if (!w) {
     set_error(*ack.mutable_error(),
               {ec::not_found, "this leader does not know node " + x.node()
                                 + ": it must register first"});
     return ack;
   }
-  auto now = self->clock().now();
-  w->heard_ms = wall_clock_ms();
   book.heard({x.node(), x.incarnation()}, now);
   for (auto& report : *x.mutable_attempts()) {
     auto key = to_attempt_key(report.ref());
@@ -355,7 +340,7 @@ void task_tracker_state::complete_end(const std::string& node,
     return;
   x.set_node_wait_ms(node_wait_ms(x));
   auto may_be_node = evidence_of(x) == node_evidence::bad && !x.out_of_memory()
-                     && !client_of(node) && workers.size() > 1;
+                     && !client_of(node) && sessions.size() > 1;
   x.set_avoid_ms(may_be_node ? max_node_rule_wait.count() : 0);
   // The worker knows the leader's limits only as they were at the start.
   if (auto* held = book.find(to_attempt_key(x.id(), x.attempt()));
@@ -365,25 +350,11 @@ void task_tracker_state::complete_end(const std::string& node,
     *x.mutable_error() = stopped(x.reason(), held->limits).error();
 }
 
-void task_tracker_state::add_orders(const std::string& node,
-                                    proto::ReportAck& out) const {
-  auto i = node_rows.find(node);
-  if (i == node_rows.end() || !task_hold(i->second))
-    return;
-  auto now = cluster_time->at(self->clock().now());
-  out.set_drain(drain_order(task_hold(i->second), now));
-  auto& hold = i->second.hold;
-  out.set_drain_commands(drain_order(hold, now));
-  if (hold)
-    out.set_drain_left_ms(hold->deadline_ms == 0 ? max_stated_duration.count()
-                                                 : hold->deadline_ms - now);
-}
-
 /// An answer lets a worker continue with what it holds. A leader that was
 /// deposed but does not know it yet must not allow that.
 caf::result<proto::ReportAck> task_tracker_state::renew(proto::ReportAck ack) {
   // Nobody can have deposed this leader, and a slow disk must not cost leases.
-  if (alone)
+  if (lead.alone)
     return ack;
   auto promise = self->make_response_promise<proto::ReportAck>();
   self->request(replicator, caf::infinite, atom::barrier::value)

@@ -354,6 +354,15 @@ std::vector<attempt_key> lease_book::held_by(const worker_key& worker) const {
   return {i->second.attempts.begin(), i->second.attempts.end()};
 }
 
+std::vector<worker_key>
+lease_book::holders_before(const worker_key& worker) const {
+  std::vector<worker_key> out;
+  for (auto i = nodes_.lower_bound({worker.node, 0});
+       i != nodes_.end() && i->first < worker; ++i)
+    out.push_back(i->first);
+  return out;
+}
+
 std::vector<attempt_key> lease_book::held_between(const task_id& first,
                                                   const task_id& last) const {
   std::vector<attempt_key> out;

@@ -235,6 +235,9 @@ public:
   /// Returns the attempts that *worker* holds, in order.
   std::vector<attempt_key> held_by(const worker_key& worker) const;
 
+  /// Returns the earlier incarnations of *worker* that hold attempts.
+  std::vector<worker_key> holders_before(const worker_key& worker) const;
+
   /// Returns the watched attempts of the tasks from *first* to *last*.
   std::vector<attempt_key> held_between(const task_id& first,
                                         const task_id& last) const;
