@@ -36,6 +36,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
                      .tick = xs.tick,
                      .stop_grace = xs.stop_grace,
                      .patience = xs.patience}};
+  silences = silence_watch{{xs.lease, xs.patience, xs.down_after}};
   walk = history_walk{xs.history};
   pause_sweep();
   schedule_tick(self, options.tick);
@@ -47,7 +48,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
       x.limits.is_patient &= !x.cancel_requested && !client_of(x.worker.node);
       book.adopt(key, x.worker, x.limits,
                  total_left(x.limits, x.first_leased_ms), now);
-      watch(key);
+      unconfirmed.add(key, self->clock().now());
       if (x.must_restart)
         orders.add_restart(key);
     }
@@ -66,10 +67,6 @@ task_tracker_state::total_left(const clocks& limits,
                                int64_t first_leased_ms) const {
   return limits.total
          - std::chrono::milliseconds{state_now() - first_leased_ms};
-}
-
-void task_tracker_state::watch(const attempt_key& key) {
-  unconfirmed.emplace_back(self->clock().now(), key);
 }
 
 void task_tracker_state::propose(proto::Command x, outcome_handler f) {
@@ -233,7 +230,7 @@ void task_tracker_state::on_granted(granted_leases& xs) {
     x.limits.is_patient &= !client_of(x.node);
     book.grant(key, who, x.limits, total_left(x.limits, x.first_leased_ms),
                self->clock().now());
-    watch(key);
+    unconfirmed.add(key, self->clock().now());
     if (self->clock().now() < changes.recent_until)
       follow_change(key, false);
   }
@@ -345,23 +342,12 @@ void task_tracker_state::expire(const std::vector<lease_book::expiry>& xs) {
 }
 
 void task_tracker_state::give_up_unconfirmed() {
-  auto now = self->clock().now();
   proto::FinishCommand lost;
-  while (!unconfirmed.empty()) {
-    auto [since, key] = unconfirmed.front();
-    auto* held = book.find(key);
-    auto open = held && !held->started && !held->ended;
-    if (open && since > now - options.lease)
-      break;
-    unconfirmed.pop_front();
-    if (book.overdue(key)) {
-      stop_attempt(held->worker, key, proto::LEASE_EXPIRED);
-      book.end(key);
-      *lost.add_items() = never_started(key);
-    } else if (open) {
-      // Its node is silent: the lease expires, or the node reports again.
-      unconfirmed.emplace_back(now, key);
-    }
+  for (auto& key :
+       unconfirmed.take_lost(book, self->clock().now(), options.lease)) {
+    stop_attempt(book.find(key)->worker, key, proto::LEASE_EXPIRED);
+    book.end(key);
+    *lost.add_items() = never_started(key);
   }
   judge(std::move(lost));
 }

@@ -10,6 +10,8 @@
 #include "planning/move_book.hpp"
 #include "planning/tracking/attempt_orders.hpp"
 #include "planning/tracking/cluster_info.hpp"
+#include "planning/tracking/silence_watch.hpp"
+#include "planning/tracking/unconfirmed_leases.hpp"
 #include "planning/tracking/worker_sessions.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/lease/lease_book.hpp"
@@ -73,15 +75,6 @@ struct task_tracker_state {
     /// Those that may not have ended.
     std::vector<task_id> open;
     caf::typed_response_promise<proto::Reply> promise;
-  };
-
-  /// A command on a silent node, as of the last review.
-  struct awaited_command {
-    stake work;
-    std::chrono::milliseconds silent{0};
-    /// Rest of the wait if another worker has room for it, and otherwise.
-    std::chrono::milliseconds with_room{0};
-    std::chrono::milliseconds at_most{0};
   };
 
   using outcome_handler = std::function<void(proto::Outcome&)>;
@@ -258,9 +251,6 @@ struct task_tracker_state {
 
   // -- parts: leases and clocks -----------------------------------------------
 
-  /// Waits for its worker to confirm a lease that is in the book.
-  void watch(const attempt_key& key);
-
   /// Returns the state time of the shard.
   int64_t state_now() const;
 
@@ -319,21 +309,7 @@ struct task_tracker_state {
   /// Gives up the commands of silent nodes that have been waited for enough.
   void review_silences();
 
-  std::optional<stake> read_stake(const attempt_key& key);
-
-  /// @pre The book has a `silence_of` *key*.
-  awaited_command weigh(const attempt_key& key, const stake& work) const;
-
-  /// Gives up as many of *ripe* as other workers have room for.
-  void ask_for_room(std::vector<attempt_key> ripe);
-
-  /// Removes the tasks from `displaced` that need no room any more.
-  void forget_placed();
-
-  void lose_patience(const std::vector<attempt_key>& keys);
-
-  /// Says how long *key* will be waited for, if its node is silent.
-  std::optional<std::string> explain_wait(const attempt_key& key) const;
+  void ask_for_capacity(silence_watch::capacity_query x);
 
   // -- parts: offers (task_tracker_offers.cpp) --------------------------------
 
@@ -457,8 +433,7 @@ struct task_tracker_state {
   /// Verdicts that the log has refused. The next tick proposes them again.
   std::vector<proto::FinishCommand> refused_verdicts;
 
-  /// Unconfirmed leases, by the time at which the wait began.
-  std::deque<std::pair<caf::actor_clock::time_point, attempt_key>> unconfirmed;
+  unconfirmed_leases unconfirmed;
 
   worker_sessions sessions;
 
@@ -475,15 +450,7 @@ struct task_tracker_state {
 
   caf::actor_clock::time_point proposed_at;
 
-  std::map<attempt_key, awaited_command> awaited;
-
-  /// Commands that were given up and have not started again, with their
-  /// classes. The room that is free is theirs.
-  std::map<attempt_key, uint32_t> displaced;
-
-  caf::actor_clock::time_point next_silence_review;
-
-  bool asks_for_room = false;
+  silence_watch silences;
 
   /// Wall clock minus state time at the last review of dates.
   int64_t reviewed_shift = std::numeric_limits<int64_t>::min() / 2;

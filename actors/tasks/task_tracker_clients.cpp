@@ -184,7 +184,8 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
         out.add_lines(
           "its restart for 'change --now' waits until the command has saved a "
           "checkpoint; to restart it without one, cancel and retry it");
-      if (auto line = explain_wait({id.value(), task.value().attempt()}))
+      if (auto line
+          = silences.explain({id.value(), task.value().attempt()}, book))
         out.add_lines(std::move(*line));
       if (auto line = explain_node_wait(view, task.value()); !line.empty())
         out.add_lines(std::move(line));

@@ -8,6 +8,7 @@
 #include "runtime/health/patience.hpp"
 #include "runtime/lease/judgement.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/formats.hpp"
@@ -71,7 +72,7 @@ void task_tracker_state::grant_offers(const proto::LeaseCommand& proposed,
         *spec, get_kind(view, spec->kind()).value_or(proto::KindInfo{}));
       book.grant(key, who, times, total_left(times, lease.first_leased_ms()),
                  self->clock().now());
-      watch(key);
+      unconfirmed.add(key, self->clock().now());
       held.erase({key.task, item.offer().attempt()});
       held.insert(key);
     }
@@ -87,7 +88,11 @@ uint64_t task_tracker_state::node_wait_ms(const proto::FinishCommand::Item& x) {
   if (!x.has_unsaved_work() || x.reason() != proto::NODE_STOPPED
       || cluster.is_in_fleet(x.reporter()) || cluster.is_drained(x.reporter()))
     return 0;
-  auto work = read_stake(to_attempt_key(x.id(), x.attempt()));
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    return get_stake(view, to_attempt_key(x.id(), x.attempt()),
+                     wall_clock_ms() - state_now());
+  });
+  auto work = read ? read.value() : std::nullopt;
   if (!work)
     return 0;
   auto wait = patience_for(

@@ -1,0 +1,34 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/lease/lease_book.hpp"
+
+#include <chrono>
+#include <deque>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+/// Finds the leases whose assignment was lost: their worker keeps reporting,
+/// but never mentions them.
+class unconfirmed_leases {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  void add(const attempt_key& key, time_point now) {
+    queue_.emplace_back(now, key);
+  }
+
+  /// Returns the leases that have been unconfirmed for *timeout*.
+  std::vector<attempt_key> take_lost(const lease_book& book, time_point now,
+                                     std::chrono::milliseconds timeout);
+
+private:
+  /// Ordered by the time at which the wait began.
+  std::deque<std::pair<time_point, attempt_key>> queue_;
+};
+
+} // namespace coppice
