@@ -37,8 +37,7 @@ result<> task_tracker_state::init(task_tracker_options xs,
                      .stop_grace = xs.stop_grace,
                      .patience = xs.patience}};
   silences = silence_watch{{xs.lease, xs.patience, xs.down_after}};
-  walk = history_walk{xs.history};
-  pause_sweep();
+  history = history_sweep{xs.history, proposed_at};
   schedule_tick(self, options.tick);
   return store->read([&](const table_view& view, uint64_t) {
     auto now = self->clock().now();
@@ -289,7 +288,6 @@ void task_tracker_state::on_tick() {
   review_silences();
   give_up_unconfirmed();
   wake();
-  review_dates();
   // For the ends that nobody announces, such as those of skipped jobs.
   schedule_wait_review();
   sweep();

@@ -10,14 +10,15 @@
 #include "planning/move_book.hpp"
 #include "planning/tracking/attempt_orders.hpp"
 #include "planning/tracking/cluster_info.hpp"
+#include "planning/tracking/due_dates.hpp"
+#include "planning/tracking/end_waits.hpp"
+#include "planning/tracking/history_sweep.hpp"
 #include "planning/tracking/silence_watch.hpp"
 #include "planning/tracking/unconfirmed_leases.hpp"
 #include "planning/tracking/worker_sessions.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/lease/lease_book.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "storage/query/firing_walk.hpp"
-#include "storage/query/history_walk.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/tables.hpp"
@@ -48,8 +49,7 @@ using task_tracker_impl
 
 /// State of the TASK_TRACKER of one shard: follows leased attempts by the
 /// reports of workers and the three clocks, knows every task, and removes those
-/// that ended long ago. Clocks, patience, workers, clients, waits and history
-/// each have their own file.
+/// that ended long ago. The types in `planning/tracking` make its decisions.
 struct task_tracker_state {
   // -- member types -----------------------------------------------------------
 
@@ -72,8 +72,6 @@ struct task_tracker_state {
   /// A request that waits for the end of tasks.
   struct end_wait {
     proto::GetRequest request;
-    /// Those that may not have ended.
-    std::vector<task_id> open;
     caf::typed_response_promise<proto::Reply> promise;
   };
 
@@ -296,10 +294,6 @@ struct task_tracker_state {
   /// Queues tasks whose pause has ended.
   void wake();
 
-  /// Corrects the due times of tasks that wait for a date: state time stands
-  /// still without a leader, and people set clocks.
-  void review_dates();
-
   void wake(proto::WakeCommand xs);
 
   void mark_ready(const std::vector<ready_queue>& xs);
@@ -374,11 +368,7 @@ struct task_tracker_state {
   // -- parts: history ---------------------------------------------------------
 
   /// Proposes to remove tasks, then continues the sweep if there is more.
-  void forget(const history_step& found);
-
-  /// Finds the keys of runs that are long gone.
-  /// @returns Whether there may be more.
-  bool sweep_firings(proto::ForgetCommand& out);
+  void forget(proto::ForgetCommand x, bool has_more);
 
   /// Returns whether a node is out of the list, not connected, and has no
   /// lease.
@@ -386,9 +376,6 @@ struct task_tracker_state {
 
   /// Removes such nodes from the tables and from memory.
   void forget_nodes();
-
-  /// Schedules the next walk over the history after a pause.
-  void pause_sweep();
 
   // -- parts: clients ---------------------------------------------------------
 
@@ -452,35 +439,14 @@ struct task_tracker_state {
 
   silence_watch silences;
 
-  /// Wall clock minus state time at the last review of dates.
-  int64_t reviewed_shift = std::numeric_limits<int64_t>::min() / 2;
-
-  /// Where the review of dates continues; `nullopt` if it is complete.
-  std::optional<due_task> reviewed;
-
-  bool waking = false;
+  due_dates dates;
 
   /// This manager leads when the TASK_TRACKER starts.
   lead_change lead{.ready = true};
 
-  std::map<uint64_t, end_wait> waits_for_ends;
+  end_waits<end_wait> waits_for_ends;
 
-  uint64_t last_wait = 0;
-
-  /// Whether a review of the waits is in the mailbox.
-  bool reviews_waits = false;
-
-  history_walk walk{history_limits{}};
-
-  firing_walk firings;
-
-  /// When the next walk over `firings` starts.
-  caf::actor_clock::time_point next_firings;
-
-  /// Whether a removal of tasks is being committed.
-  bool forgetting = false;
-
-  caf::actor_clock::time_point next_sweep;
+  history_sweep history;
 };
 
 /// Follows the leased attempts of one shard.

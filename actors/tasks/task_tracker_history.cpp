@@ -20,79 +20,45 @@ namespace {
 /// their turn.
 constexpr auto sweep_pace = std::chrono::milliseconds{10};
 
-/// Pause between walks over the keys of triggers, which expire day by day.
-constexpr auto firings_pause = std::chrono::hours{1};
-
 } // namespace
 
 void task_tracker_state::sweep() {
   auto now = self->clock().now();
   if (!lead.ready)
-    next_sweep = std::max(next_sweep, now);
-  if (!lead.ready || forgetting || now < next_sweep)
+    return history.postpone(now);
+  if (!history.is_due(now))
     return;
   auto found = store->read([&](const table_view& view, uint64_t) {
-    return walk.step(view, state_now(), now - next_sweep);
+    return history.next(view, {now, state_now(), wall_clock_ms()});
   });
   if (!found) {
     log::error("{} cannot read which ended tasks to remove: {}", options.group,
                to_string(found.error()));
-    return pause_sweep();
+    return history.on_failure(now);
   }
-  forget(found.value());
-}
-
-bool task_tracker_state::sweep_firings(proto::ForgetCommand& out) {
-  auto now = self->clock().now();
-  if (now < next_firings || !expect_format(*store, triggers_format))
-    return false;
-  auto before = wall_clock_ms() - options.history.firings.count();
-  auto found = store->read([&](const table_view& view, uint64_t) {
-    return firings.next(view, std::max<int64_t>(before / 1'000, 0));
-  });
-  if (!found)
-    return false;
-  for (auto& x : found.value().due)
-    *out.add_keys() = std::move(x);
-  if (found.value().finished)
-    next_firings = now + firings_pause;
-  return !found.value().finished;
-}
-
-void task_tracker_state::forget(const history_step& found) {
-  proto::Command command;
-  auto& out = *command.mutable_forget();
-  out.set_keep_ms(options.history.keep.count());
-  out.set_keep_firings(expect_format(*store, triggers_format).has_value());
-  out.set_keep_summaries(expect_format(*store, scripts_format).has_value());
-  for (auto& id : found.due)
-    *out.add_ids() = to_ref(id);
-  auto more = sweep_firings(out) || !found.finished;
-  if (!more) {
-    pause_sweep();
+  auto& step = found.value();
+  if (!step.has_more)
     forget_nodes();
-  }
-  if (out.ids_size() + out.keys_size() == 0)
-    return;
-  forgetting = true;
-  propose(std::move(command), [this, more](proto::Outcome& outcome) {
-    forgetting = false;
+  if (step.command)
+    forget(std::move(*step.command), step.has_more);
+}
+
+void task_tracker_state::forget(proto::ForgetCommand x, bool has_more) {
+  proto::Command command;
+  *command.mutable_forget() = std::move(x);
+  propose(std::move(command), [this, has_more](proto::Outcome& outcome) {
     if (outcome.has_error()) {
       // Refused, or the lead is lost: the next leader does its own walk.
       log::debug("{} could not remove ended tasks: {}", options.group,
                  outcome.error().message());
-      walk.restart();
-      return pause_sweep();
+      return history.on_failure(self->clock().now());
     }
+    history.on_removed();
     log::debug("{} removed {} tasks that ended long ago", options.group,
                outcome.forget().forgotten());
-    if (more)
+    if (has_more)
       self->delayed_send(self, sweep_pace, atom::sweep::value);
   });
-}
-
-void task_tracker_state::pause_sweep() {
-  next_sweep = self->clock().now() + history_pause(options.history.keep);
 }
 
 bool task_tracker_state::is_forgotten(const proto::NodeRow& x) {

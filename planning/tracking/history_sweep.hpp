@@ -1,0 +1,68 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/command.pb.h"
+#include "storage/query/firing_walk.hpp"
+#include "storage/query/history_walk.hpp"
+
+#include <chrono>
+#include <optional>
+
+namespace coppice {
+
+/// Decides when a leader removes tasks that ended long ago, and the keys of
+/// their triggers.
+class history_sweep {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  struct moment {
+    time_point now;
+    int64_t state_ms = 0;
+    int64_t wall_ms = 0;
+  };
+
+  struct step {
+    /// If present, no step is due until `on_removed` or `on_failure`.
+    std::optional<proto::ForgetCommand> command;
+    bool has_more = false;
+  };
+
+  /// The first sweep begins after a `history_pause`.
+  explicit history_sweep(const history_limits& limits = {},
+                         time_point now = {});
+
+  bool is_due(time_point now) const {
+    return !is_proposing_ && now >= due_at_;
+  }
+
+  /// Keeps time without the lead from counting as time that a sweep has taken.
+  void postpone(time_point now);
+
+  /// @pre `is_due`
+  step next(const table_view& view, moment at);
+
+  void on_removed() {
+    is_proposing_ = false;
+  }
+
+  /// Starts over after a pause.
+  void on_failure(time_point now);
+
+private:
+  /// Adds the keys of runs that are long gone.
+  /// @returns Whether there may be more.
+  bool add_firings(const table_view& view, moment at,
+                   proto::ForgetCommand& out);
+
+  history_limits limits_;
+  history_walk tasks_;
+  firing_walk firings_;
+  time_point due_at_;
+  time_point firings_due_at_;
+  bool is_proposing_ = false;
+};
+
+} // namespace coppice
