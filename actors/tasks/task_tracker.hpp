@@ -13,6 +13,7 @@
 #include "planning/tracking/due_dates.hpp"
 #include "planning/tracking/end_waits.hpp"
 #include "planning/tracking/history_sweep.hpp"
+#include "planning/tracking/registration.hpp"
 #include "planning/tracking/silence_watch.hpp"
 #include "planning/tracking/unconfirmed_leases.hpp"
 #include "planning/tracking/worker_sessions.hpp"
@@ -52,6 +53,13 @@ using task_tracker_impl
 /// that ended long ago. The types in `planning/tracking` make its decisions.
 struct task_tracker_state {
   // -- member types -----------------------------------------------------------
+
+  /// A hello that has not been answered.
+  struct open_hello {
+    registration steps;
+    worker_actor from;
+    caf::typed_response_promise<proto::Welcome> promise;
+  };
 
   /// An attempt that has ended, and why.
   struct verdict {
@@ -121,8 +129,6 @@ struct task_tracker_state {
   void sweep();
 
   // -- handlers: workers (task_tracker_workers.cpp) ---------------------------
-
-  caf::result<proto::Welcome> on_hello(proto::Hello& x, worker_actor& from);
 
   caf::result<proto::ReportAck> on_report(proto::Report& x);
 
@@ -219,6 +225,9 @@ struct task_tracker_state {
   /// Sends the limits and restarts that are due.
   void send_orders();
 
+  /// Repeats what may have gone to a connection or a process that is gone.
+  void repeat_orders(const attempt_key& key);
+
   void send_warnings();
 
   // -- handlers: regenerations (task_tracker_regenerations.cpp) ---------------
@@ -305,20 +314,27 @@ struct task_tracker_state {
 
   void ask_for_capacity(silence_watch::capacity_query x);
 
-  // -- parts: offers (task_tracker_offers.cpp) --------------------------------
+  // -- hellos (task_tracker_hellos.cpp) ---------------------------------------
 
-  void add_offers(const proto::Hello& x, proto::RegisterCommand& out);
+  caf::result<proto::Welcome> on_hello(proto::Hello& hello, worker_actor& from);
 
-  /// Returns whether an offer was refused because the scheduler has just leased
-  /// its task to the worker's previous connection.
-  bool has_blocked_offer(const proto::Hello& x,
-                         const proto::LeaseOutcome& outcome);
+  /// Registers the node in the tables, then answers its hello.
+  void register_node(const std::shared_ptr<open_hello>& x);
 
-  /// Adds the leases granted for offers to the book, to *held* and to the
-  /// welcome.
-  void grant_offers(const proto::LeaseCommand& proposed,
-                    const proto::LeaseOutcome& outcome,
-                    std::set<attempt_key>& held, proto::Welcome& out);
+  void refuse_hello(open_hello& x, const proto::Error& why);
+
+  /// Follows up on the leases that a registration has ended.
+  void on_registered(const worker_key& who,
+                     const proto::RegisterOutcome& outcome);
+
+  proto::Welcome welcome(open_hello& x, const proto::RegisterOutcome& outcome);
+
+  /// Ends what older incarnations of the node held: the new one proves that
+  /// they are dead.
+  void give_up_older(const worker_key& x);
+
+  /// Forgets older incarnations of the node: the tables say that they are dead.
+  void bury_older(const worker_key& x);
 
   /// Returns how long a task waits for the node that reports this end.
   uint64_t node_wait_ms(const proto::FinishCommand::Item& x);
@@ -335,35 +351,6 @@ struct task_tracker_state {
 
   /// Adds what only the leader knows to an end that *node* reports.
   void complete_end(const std::string& node, proto::FinishCommand::Item& x);
-
-  /// Takes the ends that older incarnations of the node left to be reported.
-  proto::FinishCommand take_last_words(proto::Hello& x);
-
-  /// Moves the attempts that a new incarnation holds to it in the book.
-  /// @returns The command that does the same in the tables.
-  proto::RegisterCommand hand_over(const proto::Hello& x);
-
-  /// Registers the node in the tables, then welcomes it.
-  /// @param may_repeat Registers once more if a lease has blocked an offer.
-  void register_node(const std::shared_ptr<proto::Hello>& x,
-                     proto::RegisterCommand adopted, const worker_actor& from,
-                     caf::typed_response_promise<proto::Welcome> promise,
-                     bool may_repeat = true);
-
-  /// Ends what older incarnations of the node held: the new one proves that
-  /// they are dead.
-  void give_up_older(const worker_key& x);
-
-  proto::Welcome welcome(const proto::Hello& x, const worker_actor& from,
-                         const proto::LeaseCommand& offers,
-                         const proto::RegisterOutcome& said);
-
-  /// Forgets older incarnations of the node: the tables say that they are dead.
-  void bury_older(const worker_key& x);
-
-  /// Compares what a node holds with what is leased to it.
-  void reconcile(const proto::Hello& x, const std::set<attempt_key>& held,
-                 proto::Welcome& out);
 
   // -- parts: history ---------------------------------------------------------
 

@@ -37,6 +37,15 @@ void task_tracker_state::send_orders() {
   }
 }
 
+void task_tracker_state::repeat_orders(const attempt_key& key) {
+  if (orders.is_restarting(key))
+    orders.add_restart(key);
+  // The welcome lists the cancelled attempts.
+  if (auto* x = book.find(key);
+      x && x->stopping && x->stopping != proto::CANCEL_REQUESTED)
+    stop_attempt(x->worker, key, *x->stopping);
+}
+
 void task_tracker_state::send_warnings() {
   for (auto key : orders.take_warnings(book)) {
     auto* held = book.find(key);
