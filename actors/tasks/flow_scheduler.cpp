@@ -232,6 +232,9 @@ void flow_scheduler_state::propose(proto::FinishCommand ends, batch_size size) {
     .then(
       [this, asked, size](const proto::Outcome& outcome) {
         self->send(tracker, atom::review::value);
+        // Tasks may have waited for these runs.
+        if (outcome.ready_size() > 0)
+          self->send(scheduler, ready_after(outcome));
         ends_settled(size,
                      outcome.has_error() ? std::move(*asked) : run_news{});
       },
