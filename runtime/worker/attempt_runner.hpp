@@ -162,8 +162,9 @@ public:
   // -- offers (attempt_runner_offers.cpp) -------------------------------------
 
   /// Lists in a hello the commands and folders with unsaved work, so that the
-  /// leader can assign their tasks to this node again.
-  void add_offers(proto::Hello& x) const;
+  /// leader can assign their tasks to this node again. Call it before listing
+  /// what the table holds.
+  void add_offers(proto::Hello& x);
 
   /// Returns whether the worker must reconnect to offer a command that has lost
   /// its lease.

@@ -18,7 +18,7 @@ constexpr size_t max_reusable_folders = 1'000;
 
 // -- offering -----------------------------------------------------------------
 
-void attempt_runner::add_offers(proto::Hello& x) const {
+void attempt_runner::add_offers(proto::Hello& x) {
   std::map<task_id, std::pair<uint32_t, bool>> best;
   for (auto& [task, folder] : options_.folders)
     if (folder.is_unsaved)
@@ -30,6 +30,13 @@ void attempt_runner::add_offers(proto::Hello& x) const {
   for (auto& [key, attempt] : attempts_)
     if (attempt.has_command_to_offer())
       best[key.task] = {key.attempt, true};
+  // A rejected assignment that the hello lists as held would keep its lease,
+  // and block the offer. Otherwise the leader ends it as never started.
+  for (auto& end : table_.unacknowledged())
+    if (auto key = to_attempt_key(end.id(), end.attempt());
+        end.reason() == proto::REFUSED_BY_NODE
+        && !pending_cleanups_.contains(key) && best.contains(key.task))
+      table_.refuse(key);
   for (auto& [task, work] : best) {
     auto& offer = *x.add_offers();
     assign_ref(*offer.mutable_id(), task);

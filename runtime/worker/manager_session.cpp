@@ -39,8 +39,8 @@ void manager_session::on_manager_found(worker_step& step) {
   runner_.check_lease(step);
   auto hello = options_.hello;
   hello.set_connection(link_.number);
-  runner_.table().fill(hello);
   runner_.add_offers(hello);
+  runner_.table().fill(hello);
   for (auto& label : options_.pull.labels())
     if (!hello.offers().empty()
         && std::ranges::count(hello.labels(), label) == 0)
