@@ -107,6 +107,12 @@ public:
     return has_to_stop();
   }
 
+  /// Returns whether the function was told to stop because its lease was over.
+  bool has_lost_lease() const {
+    std::lock_guard guard{shared_->mutex};
+    return has_lost_lease_;
+  }
+
   bool checkpoint_wanted() const override {
     std::lock_guard guard{shared_->mutex};
     return shared_->checkpoint_wanted;
@@ -187,7 +193,10 @@ public:
 private:
   /// @pre `shared_->mutex` is locked.
   bool has_to_stop() const {
-    return shared_->cancelled || (start_.lease && start_.lease->is_over());
+    // A late renewal cannot undo what the function has already seen.
+    has_lost_lease_
+      = has_lost_lease_ || (start_.lease && start_.lease->is_over());
+    return shared_->cancelled || has_lost_lease_;
   }
 
   void tell_output() {
@@ -221,6 +230,7 @@ private:
   task_log log_;
   output_watch output_;
   bool has_logged_ = false;
+  mutable bool has_lost_lease_ = false;
   progress_tree tree_;
   int64_t changed_ms_ = 0;
   bool held_back_ = false;
@@ -257,6 +267,10 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
       function_context context{shared, observer, start};
       context.say(run_started{wall_clock_ms()});
       auto end = call(function, context);
+      if (context.has_lost_lease()) {
+        end = failed("lease_expired", "its lease was not renewed in time");
+        end.set_reason(proto::LEASE_EXPIRED);
+      }
       context.flush();
       if (end.outcome() != proto::SUCCEEDED || context.cancelled())
         context.say(run_wrote{context.last_output()});

@@ -166,8 +166,8 @@ public:
   /// what the table holds.
   void add_offers(proto::Hello& x);
 
-  /// Returns whether the worker must reconnect to offer a command that has lost
-  /// its lease.
+  /// Returns whether the worker must reconnect: to offer a command that has
+  /// lost its lease, or to give up the lease of a dropped exclusive attempt.
   bool needs_hello() const {
     return needs_hello_;
   }

@@ -19,6 +19,7 @@ constexpr size_t max_reusable_folders = 1'000;
 // -- offering -----------------------------------------------------------------
 
 void attempt_runner::add_offers(proto::Hello& x) {
+  needs_hello_ = false;
   std::map<task_id, std::pair<uint32_t, bool>> best;
   for (auto& [task, folder] : options_.folders)
     if (folder.is_unsaved)

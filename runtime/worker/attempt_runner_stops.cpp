@@ -136,6 +136,9 @@ void attempt_runner::check_lease(worker_step& step) {
                    "stops attempt {}: its lease may have expired",
                    to_string(key));
     drop(step, key);
+    // If the lease has not expired after all, reports would renew it for ever.
+    needs_hello_ = true;
+    step.add(worker_actions::schedule_flush{});
   }
 }
 

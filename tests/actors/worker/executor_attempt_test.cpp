@@ -165,6 +165,15 @@ CAF_TEST(an exclusive attempt that stops after a freeze is not reported) {
   CAF_CHECK_EQUAL(said[0].id().sequence(), key(1).task.sequence);
 }
 
+CAF_TEST(a hello gives up the lease of a dropped exclusive attempt) {
+  start();
+  assign({make(key(1), "fake"), make(key(2), "sole")});
+  boot += 9s; // The leader would still renew the lease.
+  pass(1s);
+  CAF_REQUIRE_EQUAL(script->hellos.size(), 2u);
+  CAF_CHECK_EQUAL(script->hellos.back().holds_size(), 1);
+}
+
 CAF_TEST(ends that no manager knows outlive a crash) {
   start();
   assign({make(key(1), "fake"), make(key(2), "fake"), make(key(3), "fake")});

@@ -86,10 +86,11 @@ CAF_TEST(a function has to stop when its lease is over) {
     seen += x.sleep_for(1ms) ? "go " : "stop ";
     clock = std::chrono::nanoseconds{2s}.count();
     seen += x.cancelled() ? "stop " : "go ";
+    lease->set(4s); // Too late.
     seen += x.sleep_for(1ms) ? "go " : "stop ";
     return task_result{};
   });
-  await_end();
+  CAF_CHECK(await_end().reason() == proto::LEASE_EXPIRED);
   CAF_CHECK_EQUAL(seen, "go go stop stop ");
 }
 
