@@ -171,6 +171,36 @@ CAF_TEST(a restart for a change is no try) {
   CAF_CHECK(aut.queued(id) && needs(id).weight() == 2);
 }
 
+CAF_TEST(from format 28 on a change rules out commands but not folders) {
+  for (auto format : {kept_changes_format, lasting_changes_format})
+    for (auto* json : {"{}", R"({"split": {"count": 1}})"}) {
+      fixture x{format};
+      auto whole = x.submit(command(json));
+      auto id = x.aut.row(whole).has_job() ? job(whole, 0) : whole;
+      auto end = x.failure_on(id, "n1");
+      CAF_CHECK_EQUAL(x.change(whole, R"({"exec": {"argv": ["new"]}})"), "");
+      end.set_reason(proto::LEASE_EXPIRED);
+      x.aut.finish(end);
+      x.aut.now_ms += 60'000;
+      x.aut.wake(id);
+      auto next = x.run(x.pick(id)).lease().items(0);
+      auto outdated = format - kept_changes_format;
+      CAF_CHECK(next.reusable_from() == outdated + 1
+                && next.folders_from() == outdated);
+    }
+}
+
+CAF_TEST(only a result that has missed a change has a warning) {
+  for (const std::string option : {"weight", "priority"}) {
+    auto id = submit(command());
+    CAF_REQUIRE(lease(id));
+    CAF_CHECK_EQUAL(change(id, "{\"" + option + "\": 2}"), "");
+    finish(id, proto::SUCCEEDED);
+    CAF_CHECK(has(task(id).warning(), "before its last change")
+              == (option == "weight"));
+  }
+}
+
 CAF_TEST(options that apply at once restart nothing) {
   auto id = submit(command());
   CAF_REQUIRE(lease(id));

@@ -108,6 +108,19 @@ CAF_TEST(the next node learns why a command was told to stop) {
   CAF_CHECK(next_node().items(0).stop() == proto::NODE_DRAINED);
 }
 
+CAF_TEST(the next node learns when a command was warned) {
+  start_kept(1, "exec sleep 1000");
+  proto::LaunchRequest x;
+  x.mutable_signal()->set_id(1);
+  x.mutable_signal()->set_signal(SIGCONT);
+  x.mutable_signal()->set_warned_after_ms(700);
+  send_request(x);
+  disconnect_node();
+  next_node();
+  adopt(1);
+  CAF_CHECK(started().warned_after_ms() == 700);
+}
+
 CAF_TEST(a command that is forgotten is killed) {
   auto pid = start_kept(1, "exec sleep 1000");
   disconnect_node();

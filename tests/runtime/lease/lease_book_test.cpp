@@ -105,6 +105,14 @@ CAF_TEST(a longer attempt timeout brings another warning) {
   CAF_CHECK(pass_reporting(1s).at(0).is_warning);
 }
 
+CAF_TEST(a delegated attempt clock returns with an older worker) {
+  aut.grant(a, n1, {.attempt = 2s}, 0ms, now);
+  aut.running(a, 0s, now, true);
+  CAF_CHECK(pass_reporting(5s).empty());
+  aut.running(a, 5s, now, false);
+  CAF_CHECK(pass_reporting(100ms).size() == 1);
+}
+
 CAF_TEST(silence ends a lease once) {
   aut.grant(a, n1, off, 0ms, now);
   CAF_CHECK(pass(9'900ms).empty());

@@ -1,0 +1,112 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/lease/attempt_end.hpp"
+#include "runtime/task/attempt_ref.hpp"
+#include "runtime/worker/attempt_runner.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// Runs a command with a limit of 10 s.
+struct fixture {
+  fixture() {
+    step.now += 1h;
+    step.wall_ms = 1'000'000;
+    proto::Welcome welcome;
+    welcome.set_delegates_limits(true);
+    proto::TaskSpec spec;
+    spec.set_kind("exec");
+    spec.mutable_timeouts()->mutable_attempt()->set_seconds(10);
+    auto& assignment = *welcome.add_accepted();
+    assign_ref(*assignment.mutable_ref(), key);
+    assignment.set_spec(spec.SerializeAsString());
+    aut.on_connected(step, welcome);
+    aut.on_run_event(step, {key, run_started{step.wall_ms}});
+  }
+
+  runner_options options() const {
+    runner_options out;
+    out.pool = pool;
+    out.kinds["exec"].set_name("exec");
+    out.next_launch_id = [] { return 1; };
+    return out;
+  }
+
+  template <class Action>
+  const Action* last() const {
+    const Action* out = nullptr;
+    for (auto& x : step.actions)
+      if (auto* found = std::get_if<Action>(&x))
+        out = found;
+    return out;
+  }
+
+  bool stops_after(std::chrono::seconds time) {
+    step.now += time;
+    aut.on_tick(step);
+    return last<worker_actions::stop_run>() != nullptr;
+  }
+
+  /// Changes the limit to 20 s, and returns the confirmation.
+  proto::TimeLimit extend() {
+    proto::StopAttempts order;
+    auto& limit = *order.add_limits();
+    assign_ref(*limit.mutable_ref(), key);
+    limit.set_limit_ms(20'000);
+    aut.on_stop_orders(step, order);
+    proto::Report report;
+    aut.fill(report);
+    return report.confirmed().at(0);
+  }
+
+  const attempt_key key{{1, 1, 1}, 1};
+  std::shared_ptr<slot_pool> pool = std::make_shared<slot_pool>(2);
+  attempt_runner aut{options()};
+  worker_step step;
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(attempt_runner_limits_tests, fixture)
+
+CAF_TEST(an older leader keeps the limit to itself) {
+  aut.on_connected(step, {});
+  CAF_CHECK(!stops_after(1h));
+}
+
+CAF_TEST(the limit holds without a manager) {
+  aut.on_disconnected(step);
+  CAF_CHECK(!stops_after(9s));
+  CAF_CHECK(stops_after(1s));
+}
+
+CAF_TEST(an exit that the stop has not reached counts) {
+  CAF_CHECK(stops_after(10s));
+  aut.on_run_event(step, {key, run_succeeded{}});
+  aut.on_run_event(step, {key, run_ended{succeeded("")}});
+  CAF_CHECK(aut.table().end_of(key)->outcome() == proto::SUCCEEDED);
+}
+
+CAF_TEST(a confirmed limit survives an adoption) {
+  CAF_CHECK(!extend().is_too_late());
+  auto next = options();
+  next.limits = last<worker_actions::save_limits>()->limits;
+  auto note = last<worker_actions::start_run>()->note;
+  aut = attempt_runner{next};
+  aut.adopt(step, {{1, note.value_or(proto::AttemptNote{})}}, {});
+  aut.on_run_event(step, {key, run_started{step.wall_ms - 15'000}});
+  CAF_CHECK(!stops_after(4s));
+  CAF_CHECK(stops_after(1s));
+}
+
+CAF_TEST(a limit that comes after the stop is reported as too late) {
+  CAF_CHECK(stops_after(10s));
+  CAF_CHECK(extend().is_too_late());
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
