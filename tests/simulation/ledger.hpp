@@ -1,0 +1,79 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/task.pb.h"
+#include "tests/simulation/os/fibers.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <map>
+#include <string>
+
+namespace coppice::sim {
+
+// What users have been promised and what has really run. The rules compare the
+// cluster's answers with it.
+
+/// The values of `--attempt-timeout` that may be in force.
+struct limit_range {
+  void add(duration x) {
+    min = std::min(min, x);
+    max = std::max(max, x);
+  }
+
+  duration min = never;
+  duration max{0};
+  /// When the worker has confirmed the only value.
+  duration confirmed_at{0};
+};
+
+/// One process of a command.
+struct execution {
+  /// Its index in `user_record::executions`, and its result.
+  size_t number = 0;
+  std::string task;
+  uint32_t attempt = 0;
+  std::string node;
+  /// The number of the newest change that it has seen.
+  uint32_t version = 0;
+  limit_range limits;
+  duration started_at = now();
+  duration warned_at = never;
+  duration ended_at = never;
+  /// It has exited with 0 before any stop.
+  bool has_succeeded = false;
+  /// Its worker has killed it because it had no lease.
+  bool is_dropped = false;
+};
+
+/// An acknowledged change of the command, its inputs or its variables.
+struct acknowledged_change {
+  uint32_t version = 0;
+  /// The latest attempt of each task just afterwards.
+  std::map<std::string, uint32_t> attempts;
+};
+
+/// Each user submits one task, distributed job or run.
+struct user_record {
+  uint32_t number = 0;
+  std::string id{};
+  /// As submitted.
+  proto::TaskSpec spec{};
+  limit_range limits{};
+  std::deque<execution> executions{};
+  std::deque<acknowledged_change> changes{};
+  /// The user has tried to cancel, pause or correct the task.
+  bool has_intervened = false;
+  bool is_done = false;
+};
+
+struct ledger {
+  /// By their numbers, which begin with 1.
+  std::map<uint32_t, user_record> users;
+  /// The latest attempt of each exclusive task that has done any work.
+  std::map<std::string, uint32_t> exclusive_attempts;
+};
+
+} // namespace coppice::sim
