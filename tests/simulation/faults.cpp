@@ -1,0 +1,227 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tests/simulation/faults.hpp"
+
+#include "tests/simulation/replica_rules.hpp"
+#include "tests/simulation/trace.hpp"
+
+namespace coppice::sim {
+
+namespace {
+
+/// One occurrence of a fault.
+struct strike {
+  cluster& all;
+  machine& victim;
+  duration length;
+};
+
+// -- processes and disks ------------------------------------------------------
+
+void restart_later(const strike& x) {
+  sleep_for(x.length);
+  x.victim.start();
+}
+
+void crash(const strike& x) {
+  x.victim.kill();
+  check_replicas(x.victim.config());
+  restart_later(x);
+}
+
+/// The second crash hits the recovery or the adoption.
+void crash_twice(const strike& x) {
+  for (auto i = 0; i < 2; ++i) {
+    crash({x.all, x.victim, between(0ms, 100ms)});
+    sleep_for(between(0ms, 300ms));
+  }
+}
+
+void shut_down(const strike& x) {
+  x.victim.shut_down();
+  restart_later(x);
+}
+
+void freeze(const strike& x) {
+  x.victim.node().frozen_until = now() + x.length;
+}
+
+void stall_disk(const strike& x) {
+  x.victim.node().disk_stalled_until = now() + x.length;
+}
+
+void crash_managers(const strike& x) {
+  for (size_t i = 0; i < cluster::manager_count; ++i)
+    x.all.machines[i].kill();
+  sleep_for(x.length);
+  for (size_t i = 0; i < cluster::manager_count; ++i)
+    x.all.machines[i].start();
+}
+
+void lose_disk(const strike& x) {
+  x.victim.kill();
+  auto& dir = x.victim.config().data.dir;
+  std::filesystem::remove_all(dir);
+  restart_later(x);
+}
+
+// -- the network --------------------------------------------------------------
+
+void isolate(const strike& x) {
+  for (auto& other : x.all.machines) {
+    x.all.net.cut(x.victim.host(), other.host(), x.length);
+    x.all.net.cut(other.host(), x.victim.host(), x.length);
+    other.is_disturbed |= x.victim.config().node.roles.manager;
+  }
+}
+
+void cut_one_way(const strike& x) {
+  auto is_inbound = percent(50);
+  for (auto& other : x.all.machines)
+    if (&other != &x.victim && percent(60)) {
+      auto [from, to] = is_inbound ? std::pair{&other, &x.victim}
+                                   : std::pair{&x.victim, &other};
+      record(whole_cluster, "  from " + from->name() + " to " + to->name());
+      x.all.net.cut(from->host(), to->host(), x.length);
+      other.is_disturbed = true;
+    }
+}
+
+void reset_connections(const strike& x) {
+  x.all.net.reset(x.victim.host());
+}
+
+void power_off(const strike& x) {
+  isolate(x);
+  x.victim.power_off();
+  restart_later(x);
+}
+
+// -- operators ----------------------------------------------------------------
+
+void drain(const strike& x) {
+  proto::Request request;
+  request.mutable_drain()->set_node(x.victim.name());
+  request.mutable_drain()->set_deadline_ms(
+    percent(50) ? 0 : to_ms(between(1ms, x.length)));
+  x.all.insist(request);
+  sleep_for(x.length);
+  request.mutable_release()->set_node(x.victim.name());
+  x.all.insist(request);
+}
+
+void regenerate(const strike& x) {
+  proto::Request request;
+  request.mutable_regenerate()->set_target(x.victim.name());
+  x.all.ask(request);
+}
+
+void move_product(const strike& x) {
+  proto::Request request;
+  request.mutable_bind()->set_product(percent(50) ? "a" : "b");
+  request.mutable_bind()->set_shard(below(2));
+  x.all.ask(request);
+}
+
+void transfer_lead(const strike& x) {
+  proto::Request request;
+  request.mutable_manager()->set_transfer(x.victim.name());
+  request.mutable_manager()->set_of_group(
+    percent(30) ? "cluster" : fmt::format("shard-{}", below(2)));
+  x.all.ask(request);
+}
+
+void remove_and_add(const strike& x) {
+  proto::Request request;
+  request.mutable_manager()->set_remove(x.victim.name());
+  x.all.insist(request);
+  sleep_for(x.length);
+  auto& added = *request.mutable_manager()->mutable_add();
+  added.set_name(x.victim.name());
+  added.set_address(fmt::format("127.0.0.1:{}", x.victim.host()));
+  record(whole_cluster, "  added: " + x.all.insist(request).ShortDebugString());
+}
+
+// -- the table ----------------------------------------------------------------
+
+enum class victims : uint8_t { managers, workers };
+
+struct fault {
+  const char* name;
+  victims among;
+  void (*inject)(const strike&);
+  /// A second such fault could exceed what three managers can survive.
+  bool is_once = false;
+};
+
+constexpr fault faults[] = {
+  {"manager crashes", victims::managers, crash},
+  {"manager crashes twice", victims::managers, crash_twice},
+  {"manager shuts down", victims::managers, shut_down},
+  {"manager freezes", victims::managers, freeze},
+  {"manager's disk stalls", victims::managers, stall_disk},
+  {"manager loses its disk", victims::managers, lose_disk, true},
+  {"manager is removed", victims::managers, remove_and_add, true},
+  {"manager is isolated", victims::managers, isolate},
+  {"manager is cut one way", victims::managers, cut_one_way},
+  {"manager's connections break", victims::managers, reset_connections},
+  {"manager is regenerated", victims::managers, regenerate},
+  {"manager takes a lead", victims::managers, transfer_lead},
+  {"all managers crash", victims::managers, crash_managers},
+  {"product moves", victims::managers, move_product},
+  {"worker crashes", victims::workers, crash},
+  {"worker crashes twice", victims::workers, crash_twice},
+  {"worker shuts down", victims::workers, shut_down},
+  {"worker loses power", victims::workers, power_off},
+  {"worker freezes", victims::workers, freeze},
+  {"worker's disk stalls", victims::workers, stall_disk},
+  {"worker is isolated", victims::workers, isolate},
+  {"worker is cut one way", victims::workers, cut_one_way},
+  {"worker's connections break", victims::workers, reset_connections},
+  {"worker is drained", victims::workers, drain},
+  {"worker is regenerated", victims::workers, regenerate},
+};
+
+} // namespace
+
+void inject_faults(cluster& target, duration time) {
+  std::vector<fault> enabled;
+  std::ranges::copy_if(faults, std::back_inserter(enabled), [](auto& x) {
+    return percent(x.among == victims::workers ? 35 : 20);
+  });
+  auto active = 0;
+  for (auto end = now() + time; now() < end && !enabled.empty();) {
+    sleep_for(between(0s, 4s));
+    auto chosen = enabled.begin() + below(enabled.size());
+    const strike x{target,
+                   chosen->among == victims::workers ? target.any_worker()
+                                                     : target.any_manager(),
+                   between(100ms, percent(50) ? 3s : 8s)};
+    record(whole_cluster, fmt::format("{}: {}, {} ms", chosen->name,
+                                      x.victim.name(), to_ms(x.length)));
+    cover(std::string{"fault: "} + chosen->name);
+    x.victim.is_disturbed = true;
+    ++active;
+    spawn(this_process(), [&active, x, inject = chosen->inject] {
+      auto over_at = now() + x.length;
+      inject(x);
+      sleep_for(over_at - now());
+      --active;
+    });
+    if (chosen->is_once)
+      std::erase_if(enabled, [](auto& y) { return y.is_once; });
+  }
+  while (active > 0)
+    sleep_for(100ms);
+  record(whole_cluster, "all faults have ended");
+}
+
+std::vector<std::string> fault_names() {
+  std::vector<std::string> out;
+  for (auto& x : faults)
+    out.push_back(std::string{"fault: "} + x.name);
+  return out;
+}
+
+} // namespace coppice::sim
