@@ -1,0 +1,210 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tests/simulation/user.hpp"
+
+#include "runtime/spec/dependencies.hpp"
+#include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
+#include "tests/simulation/coverage.hpp"
+#include "tests/simulation/trace.hpp"
+
+namespace coppice::sim {
+
+namespace {
+
+class user {
+public:
+  user(cluster& target, user_record& self) : target_(target), self_(self) {}
+
+  void run() {
+    if (!submit())
+      return;
+    for (auto n = below(3); n > 0; --n) {
+      sleep_for(between(0s, 4s));
+      interfere();
+    }
+    if (self_.spec.paused())
+      hold(true);
+    if (is_command() && plan().has(program_plan::is_endless)) {
+      sleep_for(between(0s, 6s));
+      correct(true);
+    }
+    if (await_end() != proto::SUCCEEDED && percent(40))
+      retry();
+    await_end();
+    submit();
+  }
+
+private:
+  bool is_command() const {
+    return self_.spec.has_exec();
+  }
+
+  program_plan plan() const {
+    return program_plan::of(self_.spec.exec().argv());
+  }
+
+  proto::Reply send(const proto::Request& x) {
+    record(self_.number, "asks " + x.ShortDebugString());
+    auto out = target_.insist(x);
+    record(self_.number, "gets " + out.ShortDebugString());
+    return out;
+  }
+
+  /// The same key must always give the same task.
+  bool submit() {
+    auto& spec = self_.spec;
+    if (self_.id.empty())
+      record(self_.number, "submits " + spec.ShortDebugString());
+    self_.limits.add(spec.timeouts().has_attempt()
+                       ? to_milliseconds(spec.timeouts().attempt())
+                       : never);
+    proto::Request request;
+    request.mutable_submit()->add_specs(spec.SerializeAsString());
+    auto reply = target_.insist(request);
+    record(self_.number, "gets " + reply.ShortDebugString());
+    auto id = reply.has_error() ? "" : reply.submit().items(0).id();
+    // A dependency is refused if the product has moved to another shard.
+    if (id.empty() && self_.id.empty()
+        && spec.after_size() + spec.after_any_size() + spec.after_failure_size()
+             > 0)
+      return false;
+    require(!id.empty() && (self_.id.empty() || self_.id == id), 1,
+            self_.number, "the key does not name one task");
+    self_.id = id;
+    cover_options(spec);
+    return true;
+  }
+
+  void interfere() {
+    auto pick = below(100);
+    if (pick < 12) {
+      cancel();
+    } else if (pick < 22) {
+      hold(false);
+      sleep_for(between(0s, 3s));
+      hold(true);
+    } else if (pick < 30 || !is_command()) {
+      submit();
+    } else if (pick < 45) {
+      proto::Request request;
+      request.mutable_regenerate_task()->set_id(self_.id);
+      send(request);
+    } else if (pick < 70) {
+      change_limit();
+    } else {
+      correct(percent(50));
+    }
+  }
+
+  void cancel() {
+    self_.has_intervened = true;
+    proto::Request request;
+    request.mutable_cancel()->add_ids(self_.id);
+    send(request);
+  }
+
+  void hold(bool resumes) {
+    self_.has_intervened |= !resumes;
+    proto::Request request;
+    request.mutable_hold()->add_ids(self_.id);
+    request.mutable_hold()->set_resume(resumes);
+    send(request);
+  }
+
+  void retry() {
+    proto::Request request;
+    request.mutable_retry()->add_ids(self_.id);
+    request.mutable_retry()->set_fresh(!self_.spec.has_flow() && percent(30));
+    self_.has_intervened = true;
+    send(request);
+  }
+
+  /// Puts the next version into the command, a variable or an input.
+  void correct(bool restarts) {
+    self_.has_intervened = true;
+    proto::Request request;
+    request.mutable_change()->set_id(self_.id);
+    request.mutable_change()->set_now(restarts);
+    auto& change = *request.mutable_change()->mutable_change();
+    auto& exec = *change.mutable_values()->mutable_exec();
+    auto next = plan();
+    next.version = ++version_;
+    if (!self_.spec.exec().files().inputs().empty() && percent(60)) {
+      change.add_options("input");
+      *exec.mutable_files()->add_inputs()
+        = target_.upload("version", std::to_string(version_));
+    } else if (percent(50)) {
+      change.add_options("env");
+      (*exec.mutable_env())["VERSION"] = std::to_string(version_);
+    } else {
+      change.add_options("command");
+      next.write_to(exec);
+    }
+    if (send(request).has_error())
+      return;
+    acknowledged_change done{version_, {}};
+    for (auto& x : target_.tasks_of(self_))
+      done.attempts[x.id()] = x.attempt();
+    self_.changes.push_back(std::move(done));
+  }
+
+  void change_limit() {
+    const duration limit = 1ms * to_ms(between(2s, 10s));
+    self_.limits.add(limit);
+    for (auto& x : self_.executions)
+      x.limits.add(limit);
+    proto::Request request;
+    request.mutable_change()->set_id(self_.id);
+    auto& change = *request.mutable_change()->mutable_change();
+    change.add_options("attempt_timeout");
+    *change.mutable_values()->mutable_timeouts()->mutable_attempt()
+      = to_proto(limit);
+    auto reply = send(request);
+    if (reply.has_error() || !reply.change().notes().empty())
+      return;
+    // Without a note, all attempts that have a lease have the new limit.
+    for (auto& task : target_.tasks_of(self_))
+      for (auto& x : self_.executions)
+        if (x.task == task.id() && x.attempt == task.attempt()
+            && task.state() == proto::RUNNING) {
+          x.limits = {limit, limit, now()};
+          cover("case: confirmed limit");
+        }
+  }
+
+  proto::TaskState await_end() {
+    proto::Request request;
+    request.mutable_get()->add_ids(self_.id);
+    request.mutable_get()->set_full(true);
+    request.mutable_get()->set_wait_ms(2'000);
+    for (;; sleep_for(100ms)) {
+      auto reply = target_.insist(request);
+      require(!reply.has_error() && reply.get().items(0).has_task(), 1,
+              self_.number, "the task is lost");
+      auto& task = reply.get().items(0).task();
+      if (has_ended(task.state()))
+        return task.state();
+      if (std::ranges::any_of(task.dependencies(), is_blocked))
+        cancel();
+      else if (task.paused()) // A repeated request may arrive late.
+        hold(true);
+    }
+  }
+
+  cluster& target_;
+  user_record& self_;
+  uint32_t version_ = 0;
+};
+
+} // namespace
+
+void act_as_user(cluster& target, task_generator& generator,
+                 user_record& self) {
+  self.spec = generator.draw_spec(self.number);
+  user{target, self}.run();
+  self.is_done = true;
+}
+
+} // namespace coppice::sim
