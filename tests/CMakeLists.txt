@@ -95,6 +95,7 @@ set_tests_properties(actor.worker_link_test actor.middleman_test unit.client_tes
   unit.client_commands_test unit.logs_command_test unit.submit_command_test
   unit.watch_command_test
   PROPERTIES ENVIRONMENT "ASAN_OPTIONS=detect_leaks=0")
+add_subdirectory(simulation)
 add_subdirectory(process)
 add_subdirectory(docs)
 add_subdirectory(generated)

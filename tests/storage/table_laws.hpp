@@ -61,7 +61,6 @@ public:
     });
   }
 
-private:
   /// @returns The rows of all tasks.
   std::map<task_id, proto::TaskRow> check_bookings(const table_view& view) {
     collect(view);
@@ -80,6 +79,7 @@ private:
     return now;
   }
 
+private:
   /// Checks that the index has the states of the tasks that it counts.
   static void check_index(const table_view& view,
                           const std::map<task_id, proto::TaskRow>& now) {

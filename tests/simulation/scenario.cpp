@@ -1,0 +1,175 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "tests/simulation/scenario.hpp"
+
+#include "files/task_outputs.hpp"
+#include "runtime/invariant.hpp"
+#include "tests/simulation/faults.hpp"
+#include "tests/simulation/replica_rules.hpp"
+#include "tests/simulation/rules.hpp"
+#include "tests/simulation/trace.hpp"
+#include "tests/simulation/user.hpp"
+
+namespace coppice::sim {
+
+namespace {
+
+constexpr uint32_t user_count = 14;
+
+constexpr auto fault_time = 15s;
+
+/// How long tasks may take once all faults have ended.
+constexpr auto recovery_time = 3min;
+
+proto::Reply list_nodes(cluster& target) {
+  proto::Request request;
+  request.mutable_nodes();
+  return target.ask(request);
+}
+
+[[noreturn]] void watch_node_list(cluster& target) {
+  for (;; sleep_for(between(0s, 1s))) {
+    auto reply = list_nodes(target);
+    if (reply.is_cut_off())
+      cover("case: incomplete node list");
+    else if (!reply.has_error())
+      require(reply.nodes().nodes_size() == std::ssize(target.machines), 7,
+              whole_cluster, "the node list is incomplete without saying so");
+  }
+}
+
+void check_nobody_is_blamed(cluster& target) {
+  proto::Request request;
+  request.mutable_events()->add_kinds(proto::Event::DOWN);
+  for (auto& x : target.machines)
+    if (x.config().node.roles.worker && !x.is_disturbed) {
+      request.mutable_events()->set_node(x.name());
+      auto reply = target.insist(request);
+      require(reply.has_events() && reply.events().events().empty(), 7,
+              whole_cluster,
+              "a healthy node was marked down: " + reply.ShortDebugString());
+    }
+}
+
+/// Returns the tasks of a user once they have ended.
+std::vector<proto::Task> await_user(cluster& target, const user_record& user,
+                                    duration deadline) {
+  while (!user.is_done && now() < deadline)
+    sleep_for(200ms);
+  auto tasks
+    = user.id.empty() ? std::vector<proto::Task>{} : target.tasks_of(user);
+  record_attempts(user, tasks);
+  if (user.is_done)
+    return tasks;
+  for (auto& task : tasks) {
+    proto::Request request;
+    request.mutable_explain()->set_id(task.id());
+    auto reply = target.ask(request);
+    for (auto& line : reply.explain().lines())
+      record(user.number, "explain " + task.id() + ": " + line);
+  }
+  fail(1, user.number, "the task does not end");
+}
+
+/// The size of the output shows which process has written it.
+void check_outputs(cluster& target, const user_record& user,
+                   const proto::Task& task) {
+  if (task.state() != proto::SUCCEEDED || task.has_pieces()
+      || task.spec().exec().files().outputs().empty())
+    return;
+  auto stored = read_outputs(target.files(), task.id(), "");
+  for (auto i = 0; !stored && i < 10; ++i) {
+    sleep_for(1s);
+    stored = read_outputs(target.files(), task.id(), "");
+  }
+  require(stored && stored.value().files.size() == 1
+            && stored.value().files[0].size() == std::stoul(task.result()) + 1,
+          1, user.number,
+          "the output of " + task.id() + " does not belong to its result"
+            + (stored ? "" : ": " + stored.error().message));
+}
+
+void check_task_list(cluster& target) {
+  proto::Request request;
+  request.mutable_list()->set_limit(1'000);
+  auto reply = target.insist(request);
+  for (auto& [number, user] : target.book.users)
+    require(std::ranges::count_if(reply.list().tasks(),
+                                  [&name = user.spec.name()](auto& x) {
+                                    return x.name() == name
+                                           && x.parent().empty();
+                                  })
+              == (user.id.empty() ? 0 : 1),
+            1, number, "the task is not listed exactly once");
+}
+
+/// Waits until all nodes are up and idle, and all managers vote.
+void await_calm(cluster& target, duration deadline) {
+  auto is_idle = [](auto& x) {
+    return x.state() == "healthy" && x.leased() == 0
+           && x.resources().promised_slots() == 0;
+  };
+  auto votes = [](auto& x) {
+    return x.role() == proto::Manager::LEADER
+           || x.role() == proto::Manager::VOTER;
+  };
+  proto::Request request;
+  request.mutable_managers();
+  for (;; sleep_for(500ms)) {
+    auto nodes = list_nodes(target).nodes();
+    auto managers = target.insist(request).managers();
+    if (std::ranges::count_if(nodes.nodes(), is_idle)
+          == std::ssize(target.machines)
+        && std::ranges::count_if(managers.managers(), votes)
+             == cluster::manager_count
+        && std::ranges::none_of(target.machines, &machine::has_commands))
+      return;
+    if (now() > deadline)
+      fail(1, whole_cluster,
+           "the cluster does not come to rest: " + nodes.DebugString()
+             + managers.DebugString());
+  }
+}
+
+} // namespace
+
+void run_scenario(const std::filesystem::path& folder) {
+  spawn(this_process(), [] {
+    sleep_for(2 * recovery_time);
+    fail(1, whole_cluster, "the cluster does not answer");
+  });
+  cluster target{folder};
+  task_generator generator{target};
+  // A task depends only on those of earlier users, so the first failure is the
+  // cause.
+  duration delay{0};
+  for (uint32_t i = 1; i <= user_count; ++i)
+    spawn(this_process(), [&, &user = target.book.users[i] = {i},
+                           start = delay += between(0s, 1'400ms)] {
+      sleep_for(start);
+      act_as_user(target, generator, user);
+    });
+  spawn(this_process(), [&] { watch_node_list(target); });
+  inject_faults(target, fault_time);
+  auto deadline = now() + recovery_time;
+  for (auto& [number, user] : target.book.users) {
+    auto tasks = await_user(target, user, deadline);
+    check_tasks(target.book, user, tasks);
+    for (auto& task : tasks)
+      check_outputs(target, user, task);
+  }
+  check_task_list(target);
+  check_nobody_is_blamed(target);
+  await_calm(target, deadline);
+  sleep_for(1'500ms); // The tables are flushed after a second.
+  for (auto& x : target.machines)
+    x.kill();
+  for (auto& x : target.machines)
+    check_replicas(x.config());
+  require(invariant_violations == 0, 8, whole_cluster,
+          "an invariant has failed");
+  pass();
+}
+
+} // namespace coppice::sim
