@@ -6,7 +6,6 @@
 #include "tests/cluster/invariants.hpp"
 #include "tests/cluster/simulated_member.hpp"
 #include "tests/cluster/simulated_network.hpp"
-#include "tests/cluster/world_observer.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -77,7 +76,7 @@ public:
         throw violation{"cannot start: " + to_string(started.error())};
       x.aut.emplace(std::move(started.value()));
     } catch (const power_cut&) {
-      power_off(x, milliseconds{10});
+      crash(x, milliseconds{10});
       return;
     }
     if (x.has_damaged_tables)
@@ -200,7 +199,7 @@ public:
     } catch (const power_cut&) {
       // Sometimes it is back at once, before others notice.
       auto most = chance.permille(500) ? 20 : 800;
-      power_off(x, chance.between(milliseconds{1}, milliseconds{most}));
+      crash(x, chance.between(milliseconds{1}, milliseconds{most}));
     }
   }
 
@@ -364,9 +363,6 @@ public:
 
   size_t membership_changes = 0;
 
-  /// Null if there is none.
-  world_observer* observer = nullptr;
-
 private:
   static bool is_in(const simulated_member& leader, uint64_t id) {
     auto xs = leader.aut->members().value();
@@ -386,14 +382,6 @@ private:
       return std::max(now, x.restart_at);
     auto due = std::min(x.aut->next_timeout(), network.next_arrival(x.id()));
     return std::max({now, due, x.busy_until});
-  }
-
-  /// Cuts the power of the machine of *x* for *pause*.
-  void power_off(simulated_member& x, milliseconds pause) {
-    if (observer)
-      observer->power_off(x, pause);
-    else
-      crash(x, pause);
   }
 
   void set_disk(simulated_member& x) {
@@ -453,15 +441,11 @@ private:
     x.tables.rows.push_back(
       {{y.index, y.entry.term}, is_op ? std::string{y.entry.bytes()} : ""});
     x.aut->applied(y.index);
-    auto acknowledged = false;
     if (auto i = x.pending.find(y.index); i != x.pending.end()) {
-      acknowledged = i->second.term == y.entry.term;
-      if (acknowledged)
+      if (i->second.term == y.entry.term)
         checks.note_acknowledged(x, y.index);
       x.pending.erase(i);
     }
-    if (observer)
-      observer->applied(x, acknowledged);
     if (auto i = x.reads.find(y.index); i != x.reads.end()) {
       if (i->second.first == y.entry.term)
         checks.note_read(x, y.index, i->second.second);

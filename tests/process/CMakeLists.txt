@@ -43,12 +43,16 @@ coppice_add_tests(trial_tests LABEL unit
   SUITES "${CMAKE_CURRENT_SOURCE_DIR}/trials/trial_judgement_test.cpp"
   LIBRARIES coppice_trial)
 set(trials task_trial busy_trial autonomy_trial upgrade_trial split_trial flow_trial
-  service_trial regeneration_trial regeneration_latency)
+  observer_trial service_trial regeneration_trial regeneration_latency)
 foreach(name IN LISTS trials)
   add_executable(${name} trials/${name}.cpp)
   target_link_libraries(${name} PRIVATE coppice_trial)
   add_dependencies(${name} coppice)
 endforeach()
+# Those that only scripts/soak runs must still compile.
+add_dependencies(coppice_process_tests ${trials})
+target_link_libraries(observer_trial PRIVATE coppice_test_main)
+target_compile_definitions(observer_trial PRIVATE CAF_SUITE=observer_trial)
 target_compile_definitions(regeneration_latency PRIVATE
   LEDGER_NODE_BINARY="$<TARGET_FILE:ledger-node>")
 add_dependencies(regeneration_latency ledger-node)
@@ -62,15 +66,9 @@ coppice_use_headers(
 # Shorter limits need a quiet machine: a node that gets no processor for 300 ms
 # is silent as well.
 coppice_add_test(process.busy_trial COMMAND busy_trial 5 3s)
-coppice_add_test(process.task_trial COMMAND task_trial --tasks 600 --freezes 2)
 coppice_add_test(process.cluster_trial COMMAND task_trial
   --managers 3 --shards 2 --workers 2 --tasks 600
   --kills 5 --freezes 3 --losses 1 --partitions 4)
-coppice_add_test(process.split_trial COMMAND split_trial
-  --managers 3 --workers 2 --tasks 500 --kills 5)
-coppice_add_test(process.flow_trial COMMAND flow_trial
-  --managers 3 --workers 2 --tasks 320 --kills 5)
-coppice_add_test(process.autonomy_trial COMMAND autonomy_trial --managers 3 --away 20)
 coppice_add_test(process.service_trial COMMAND service_trial 12 owner gateway manager --gentle)
 coppice_add_test(process.regeneration_trial COMMAND regeneration_trial --regenerations 13 --gentle)
 # Without a limit on the latency, which would need a quiet machine.
