@@ -241,6 +241,16 @@ CAF_TEST(a restarted executor counts its connections anew) {
   CAF_CHECK(first->welcome.has_error());
 }
 
+CAF_TEST(a command that a hello has listed is not taken for never started) {
+  start();
+  first = join("n1", 1);
+  auto id = submit(spec);
+  pass(700ms);
+  reconnect_first();
+  pass(3s);
+  CAF_CHECK(task(id).state() == proto::RUNNING);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST(an offer is accepted although its task is being leased to that node) {
