@@ -232,8 +232,11 @@ command_result update_jobs(session& self, const words& args) {
     change.add_options("attempt_timeout");
     change.mutable_values()->mutable_timeouts()->mutable_attempt()->set_seconds(
       limit);
-    if (auto reply = self.ask(std::move(request)); !reply)
+    auto reply = self.ask(std::move(request));
+    if (!reply)
       return reply.error();
+    for (auto& note : reply.value().change().notes())
+      self.report(note);
   }
   return 0;
 }
