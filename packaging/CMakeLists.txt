@@ -42,7 +42,8 @@ install(DIRECTORY "${PROJECT_SOURCE_DIR}/config/cluster-3" DESTINATION share/doc
 # -- the SDK ----------------------------------------------------------------------
 
 # One archive of all that is ours, and of what Debian has as an archive only.
-set(parts proto runtime tls files storage planning config actors dashboard http gateway apps sdk)
+set(parts ${coppice_libraries})
+list(REMOVE_ITEM parts options)
 set(script "CREATE libcoppice.a\n")
 foreach(part IN LISTS parts)
   string(APPEND script "ADDLIB $<TARGET_FILE:coppice_${part}>\n")
