@@ -41,6 +41,10 @@ void check_success_counts(const user_record& user, const proto::Task& task,
       && program_plan::of(task.spec().exec().argv())
            .has(program_plan::reports_no_progress))
     return;
+  // The deadline of a drain or a shutdown also ends the upload of outputs.
+  if (task.spec().exec().has_files()
+      && (why == proto::NODE_DRAINED || why == proto::NODE_STOPPED))
+    return;
   require(why == proto::COMPLETED || is_given_up(why)
             || why == proto::TOTAL_TIMEOUT,
           3, user.number,
