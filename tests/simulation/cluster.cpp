@@ -24,7 +24,7 @@ settings draw_settings() {
   auto one_of
     = [](std::vector<std::string> xs) { return xs[below(xs.size())]; };
   return {{"lease.duration", one_of({"1500ms", "3s"})},
-          {"lease.patience", one_of({"0s", "4s", "30s"})},
+          {"lease.patience", one_of({"0s", "0s", "4s", "30s"})},
           {"net.timeout", one_of({"3s", "8s"})},
           {"raft.trailing_entries", one_of({"8", "1000"})},
           {"task.term_grace", one_of({"300ms", "1s"})}};

@@ -76,6 +76,15 @@ void isolate(const strike& x) {
   }
 }
 
+/// Their tasks then have nowhere else to go, and wait for offers.
+void isolate_workers(const strike& x) {
+  for (auto& worker : x.all.machines)
+    if (worker.config().node.roles.worker) {
+      worker.is_disturbed = true;
+      isolate({x.all, worker, x.length});
+    }
+}
+
 void cut_one_way(const strike& x) {
   auto is_inbound = percent(50);
   for (auto& other : x.all.machines)
@@ -177,31 +186,48 @@ constexpr fault faults[] = {
   {"worker freezes", victims::workers, freeze},
   {"worker's disk stalls", victims::workers, stall_disk},
   {"worker is isolated", victims::workers, isolate},
+  {"all workers are isolated", victims::workers, isolate_workers},
   {"worker is cut one way", victims::workers, cut_one_way},
   {"worker's connections break", victims::workers, reset_connections},
   {"worker is drained", victims::workers, drain},
   {"worker is regenerated", victims::workers, regenerate},
 };
 
+/// Most races happen when a fault ends just as the leases expire.
+duration draw_length(const cluster& target) {
+  if (percent(50))
+    return target.machines.front().config().lease.duration
+           + between(-500ms, 1'500ms);
+  return between(100ms, percent(50) ? 1s : 8s);
+}
+
 } // namespace
 
 void inject_faults(cluster& target, duration time) {
-  std::vector<fault> enabled;
+  // Consecutive seeds begin with each fault in turn.
+  std::vector<fault> enabled{faults[current_seed() % std::size(faults)]};
   std::ranges::copy_if(faults, std::back_inserter(enabled), [](auto& x) {
-    return percent(x.among == victims::workers ? 35 : 20);
+    return percent(x.inject == isolate_workers   ? 60
+                   : x.among == victims::workers ? 20
+                                                 : 10);
   });
   auto active = 0;
+  auto is_first = true;
+  auto max_gap = percent(50) ? 2s : 5s;
   for (auto end = now() + time; now() < end && !enabled.empty();) {
-    sleep_for(between(0s, 4s));
-    auto chosen = enabled.begin() + below(enabled.size());
+    sleep_for(between(0s, max_gap));
+    auto chosen
+      = enabled.begin()
+        + (std::exchange(is_first, false) ? 0 : below(enabled.size()));
     const strike x{target,
                    chosen->among == victims::workers ? target.any_worker()
                                                      : target.any_manager(),
-                   between(100ms, percent(50) ? 3s : 8s)};
+                   draw_length(target)};
     record(whole_cluster, fmt::format("{}: {}, {} ms", chosen->name,
                                       x.victim.name(), to_ms(x.length)));
     cover(std::string{"fault: "} + chosen->name);
     x.victim.is_disturbed = true;
+    notify(&target);
     ++active;
     spawn(this_process(), [&active, x, inject = chosen->inject] {
       auto over_at = now() + x.length;

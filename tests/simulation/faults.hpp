@@ -11,7 +11,7 @@
 namespace coppice::sim {
 
 /// Injects a random subset of the faults for *time*, often several at once, and
-/// returns when all have ended.
+/// returns when all have ended. Each fault notifies the channel `&target`.
 void inject_faults(cluster& target, duration time);
 
 /// Returns what `inject_faults` can `cover`.

@@ -28,6 +28,9 @@ void machine::start() {
   record(whole_cluster, name() + " starts");
   node_ = &make_process(name());
   node_->clock_offset = keeper_.clock_offset;
+  // Slow commits give other messages the time to overtake them.
+  if (current_seed() % 2 == 0)
+    node_->max_sync_time = 100ms;
   spawn(*node_, [this] { run_node(); });
 }
 

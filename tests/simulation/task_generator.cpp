@@ -36,7 +36,7 @@ struct draft {
 };
 
 void add_time_limit(draft& x) {
-  *x.timeouts().mutable_attempt() = to_proto(between(2s, 7s));
+  *x.timeouts().mutable_attempt() = to_proto(between(2s, 5s));
   if (percent(30))
     return;
   x.timeouts().set_warn_signal("USR1");
@@ -112,7 +112,7 @@ void add_priority(draft& x) {
   x.exec().set_preemptible(percent(60));
   x.spec.set_priority(x.exec().preemptible() ? -1 : 5);
   // Preemption needs a full worker, and spares attempts for their first 5 s.
-  if (percent(40) && !x.exec().has_resources()) {
+  if (percent(60) && !x.exec().has_resources()) {
     x.spec.set_weight(3);
     x.plan.steps = x.exec().preemptible() ? 80 : 5;
   }
@@ -197,6 +197,8 @@ program_plan draw_plan(uint32_t user, bool is_job) {
 task_generator::task_generator(cluster& target) : target_(target) {
   for (size_t i = 0; i < std::size(option_groups); ++i)
     chances_.push_back(percent(50) ? below(80) : 0);
+  // Consecutive seeds stress each group in turn.
+  chances_[current_seed() % chances_.size()] = 90;
 }
 
 proto::TaskSpec task_generator::draw_spec(uint32_t user) {

@@ -21,13 +21,13 @@ public:
     if (!submit())
       return;
     for (auto n = below(3); n > 0; --n) {
-      sleep_for(between(0s, 4s));
+      await_moment();
       interfere();
     }
     if (self_.spec.paused())
       hold(true);
     if (is_command() && plan().has(program_plan::is_endless)) {
-      sleep_for(between(0s, 6s));
+      await_moment();
       correct(true);
     }
     if (await_end() != proto::SUCCEEDED && percent(40))
@@ -43,6 +43,16 @@ private:
 
   program_plan plan() const {
     return program_plan::of(self_.spec.exec().argv());
+  }
+
+  /// Often waits until the command runs and a fault has just begun.
+  void await_moment() {
+    if (percent(60)) {
+      for (auto i = 0; i < 15 && self_.executions.empty(); ++i)
+        sleep_for(200ms);
+      wait(&target_, now() + 3s);
+    }
+    sleep_for(between(0s, percent(30) ? 20ms : 3s));
   }
 
   proto::Reply send(const proto::Request& x) {
@@ -79,19 +89,19 @@ private:
 
   void interfere() {
     auto pick = below(100);
-    if (pick < 12) {
+    if (pick < 8) {
       cancel();
-    } else if (pick < 22) {
+    } else if (pick < 16) {
       hold(false);
       sleep_for(between(0s, 3s));
       hold(true);
-    } else if (pick < 30 || !is_command()) {
+    } else if (pick < 20 || !is_command()) {
       submit();
-    } else if (pick < 45) {
+    } else if (pick < 32) {
       proto::Request request;
       request.mutable_regenerate_task()->set_id(self_.id);
       send(request);
-    } else if (pick < 70) {
+    } else if (pick < 60) {
       change_limit();
     } else {
       correct(percent(50));
@@ -151,7 +161,7 @@ private:
   }
 
   void change_limit() {
-    const duration limit = 1ms * to_ms(between(2s, 10s));
+    const duration limit = 1ms * to_ms(between(2s, 7s));
     self_.limits.add(limit);
     for (auto& x : self_.executions)
       x.limits.add(limit);

@@ -52,6 +52,7 @@ struct fiber {
 };
 
 struct kernel {
+  uint32_t seed = 0;
   std::mt19937_64 random;
   duration now{0};
   std::deque<process> processes{{"simulation"}};
@@ -144,7 +145,7 @@ void wake(const void* channel, size_t max_fibers) {
 } // namespace
 
 void run(uint32_t seed, std::function<void()> main) {
-  the_kernel().random.seed(seed);
+  the_kernel().random.seed(the_kernel().seed = seed);
   spawn(this_process(), std::move(main));
   switch_to_next();
   std::abort();
@@ -197,6 +198,10 @@ void notify_one(const void* channel) {
 void sleep_for(duration time) {
   schedule(*the_kernel().current, now() + time);
   switch_to_next();
+}
+
+uint32_t current_seed() {
+  return the_kernel().seed;
 }
 
 uint64_t draw() {

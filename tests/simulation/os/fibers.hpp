@@ -27,6 +27,7 @@ struct process {
   bool is_alive = true;
   bool has_sigterm = false;
   duration frozen_until{0};
+  duration max_sync_time = 3ms;
   /// Syncs block until then.
   duration disk_stalled_until{0};
   /// The error of its wall clock.
@@ -54,6 +55,8 @@ void notify(const void* channel);
 void notify_one(const void* channel);
 
 void sleep_for(duration time);
+
+uint32_t current_seed();
 
 /// Returns the next number of the seeded generator.
 uint64_t draw();

@@ -31,8 +31,8 @@ using namespace coppice::sim;
 const char socket_data = 0;
 
 int sync_disk() {
-  sleep_for(
-    std::max(between(100us, 3ms), this_process().disk_stalled_until - now()));
+  sleep_for(std::max(between(100us, this_process().max_sync_time),
+                     this_process().disk_stalled_until - now()));
   return 0;
 }
 
