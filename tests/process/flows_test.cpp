@@ -104,6 +104,19 @@ CAF_TEST(a run goes on from its failure although the node was killed) {
   CAF_CHECK(status.find("+- refund  skipped") != std::string::npos);
 }
 
+CAF_TEST(a task starts when the run that it waits for has ended) {
+  apply("flow = 'p/first'\n[jobs.a]\nscript = 'until test -e " + path("go")
+        + "; do sleep 0.1; done'\n");
+  auto id = start({"p/first"});
+  CAF_CHECK_EQUAL(
+    run({"run", "--product=p", "--after=" + id, "--", "touch", path("done")})
+      .code,
+    0);
+  std::ofstream{path("go")} << "yes";
+  CAF_CHECK(
+    test::eventually([&] { return std::filesystem::exists(path("done")); }));
+}
+
 CAF_TEST(scripts get their values whole and run again after a kill) {
   apply(R"(
 flow = "p/scripts"

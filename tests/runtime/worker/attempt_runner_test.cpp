@@ -1,9 +1,10 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/worker/attempt_runner.hpp"
+
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/worker/attempt_runner.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -72,7 +73,7 @@ struct fixture {
 
 } // namespace
 
-CAF_TEST_FIXTURE_SCOPE(attempt_runner_limits_tests, fixture)
+CAF_TEST_FIXTURE_SCOPE(attempt_runner_tests, fixture)
 
 CAF_TEST(an older leader keeps the limit to itself) {
   aut.on_connected(step, {});
@@ -107,6 +108,14 @@ CAF_TEST(a confirmed limit survives an adoption) {
 CAF_TEST(a limit that comes after the stop is reported as too late) {
   CAF_CHECK(stops_after(10s));
   CAF_CHECK(extend().is_too_late());
+}
+
+CAF_TEST(a rejected assignment does not block an offer) {
+  const attempt_key next{key.task, 2};
+  aut.reject(step, next, "the assignment arrived too late");
+  proto::Hello hello;
+  aut.add_offers(hello);
+  CAF_CHECK(hello.offers_size() == 1 && !aut.table().holds(next));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
