@@ -100,6 +100,17 @@ struct fixture : stored_data {
     CAF_CHECK(says({"task", "1.1.3", "--json"}, R"("priority":3)"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// A task and a distributed job were changed while they ran.
+  void check_format_28() {
+    start();
+    check_tasks(formats / "28/tasks.json", 2);
+    CAF_CHECK(says({"task", "1.1.1"}, "before its last change"));
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"watch", "1.1.2"}).code, 0);
+    CAF_CHECK(!says({"task", "1.1.2"}, "before its last change"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
 
 constexpr int64_t format_24_at = 1'798'692'335;
@@ -109,6 +120,8 @@ constexpr int64_t format_25_at = 1'798'706'964;
 constexpr int64_t format_26_at = 1'798'731'721;
 
 constexpr int64_t format_27_at = 1'798'832'531;
+
+constexpr int64_t format_28_at = 1'798'882'179;
 
 } // namespace
 
@@ -181,6 +194,18 @@ CAF_TEST(a backup of format 27 opens whole) {
   set_date(format_27_at);
   restore(formats / "27/backup.coppice.zst");
   check_format_27();
+}
+
+CAF_TEST(a data folder of format 28 opens whole) {
+  set_date(format_28_at);
+  unpack(formats / "28/data.tar.zst");
+  check_format_28();
+}
+
+CAF_TEST(a backup of format 28 opens whole) {
+  set_date(format_28_at);
+  restore(formats / "28/backup.coppice.zst");
+  check_format_28();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
