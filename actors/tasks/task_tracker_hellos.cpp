@@ -115,11 +115,7 @@ task_tracker_state::welcome(open_hello& x,
   sessions.open(hello, wall_clock_ms());
   self->monitor(workers[who.node] = x.from);
   book.heard(who, now);
-  // The hello confirms these assignments, even if no report follows it.
-  for (auto& ref : hello.holds())
-    if (auto* lease = book.find(to_attempt_key(ref));
-        lease && lease->worker == who)
-      book.started(to_attempt_key(ref), lease->started_ms, now);
+  unconfirmed.confirm(x.steps.held());
   proto::Welcome out;
   out.set_lease_ms(options.lease.count());
   out.set_shards(cluster.shards);

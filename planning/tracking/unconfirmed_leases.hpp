@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <deque>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -20,6 +21,11 @@ public:
 
   void add(const attempt_key& key, time_point now) {
     queue_.emplace_back(now, key);
+  }
+
+  /// Records what a hello lists as held, because no report may follow it.
+  void confirm(const std::set<attempt_key>& held) {
+    std::erase_if(queue_, [&](auto& x) { return held.contains(x.second); });
   }
 
   /// Returns the leases that have been unconfirmed for *timeout*.

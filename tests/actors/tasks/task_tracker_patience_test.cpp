@@ -248,7 +248,7 @@ CAF_TEST(a command that a hello has listed is not taken for never started) {
   pass(700ms);
   reconnect_first();
   pass(3s);
-  CAF_CHECK(task(id).state() == proto::RUNNING);
+  CAF_CHECK(task(id).state() == proto::LEASED && task(id).attempt() == 1);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
