@@ -186,7 +186,8 @@ private:
       "what people have paused has no end");
     demand(row.has_dependencies() != get_dependencies(view, id, 1).empty(),
            "a row knows whether its task waits for others");
-    demand(row.ByteSizeLong() <= 128, "a row is small");
+    demand(row.ByteSizeLong() - row.warning().size() <= 128,
+           "a row is small, apart from the warning of a piece");
     demand(get_spec(view, id).has_value()
              == (row.parent() == 0 || row.has_own_spec()),
            "a task has its spec, and a piece that of its job");
