@@ -179,11 +179,9 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       for (auto& line : explain_state(task.value(), wall_clock_ms(),
                                       held && held->started_ms == 0))
         out.add_lines(std::move(line));
-      if (held && !held->stopping
-          && orders.is_restarting({id.value(), task.value().attempt()}))
-        out.add_lines(
-          "its restart for 'change --now' waits until the command has saved a "
-          "checkpoint; to restart it without one, cancel and retry it");
+      for (auto& line :
+           orders.explain(book, {id.value(), task.value().attempt()}))
+        out.add_lines(std::move(line));
       if (auto line
           = silences.explain({id.value(), task.value().attempt()}, book))
         out.add_lines(std::move(*line));

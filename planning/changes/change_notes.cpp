@@ -7,6 +7,7 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 
 namespace coppice {
@@ -66,9 +67,12 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
     out.emplace_back("the words after -- are passed as arguments to the task's "
                      "script; --script '' removes the script");
   if (is_running && request.now() && !x.row.has_job() && !resumes(x.spec.exec())
-      && !get_checkpoint(view, x.id))
-    out.emplace_back("it has neither --resume nor a checkpoint so far, so a "
-                     "restart may begin from scratch");
+      && (!later.empty() || has_newer_spec(view, x.id)))
+    out.emplace_back(get_checkpoint(view, x.id)
+                       ? "the restart waits for the command's next checkpoint; "
+                         "'coppice explain' shows whether it is still waiting"
+                       : "it has neither --resume nor a checkpoint so far, so "
+                         "a restart may begin from scratch");
   if (!later.empty() && !job.flow() && job.succeeded() > 0)
     out.push_back("the pieces that have succeeded do not run again: "
                   + std::to_string(job.succeeded()));

@@ -65,6 +65,23 @@ attempt_orders::take_due(const lease_book& book, time_point now) {
   return out;
 }
 
+std::vector<std::string> attempt_orders::explain(const lease_book& book,
+                                                 const attempt_key& key) const {
+  std::vector<std::string> out;
+  for (auto& node : delivery_of(book, {key}).unconfirmed_nodes)
+    out.push_back("node " + node + " has not confirmed its new time limit");
+  auto* held = book.find(key);
+  if (!held || held->stopping || !is_restarting(key))
+    return out;
+  out.emplace_back(
+    "its restart for 'change --now' waits until the command has saved a "
+    "checkpoint; to restart it without one, cancel and retry it");
+  if (!held->checkpoint_refused.empty())
+    out.push_back("its last checkpoint was not saved: "
+                  + held->checkpoint_refused);
+  return out;
+}
+
 std::set<attempt_key> attempt_orders::take_warnings(const lease_book& book) {
   std::erase_if(warnings_, [&](auto& key) {
     auto* held = book.find(key);

@@ -60,6 +60,10 @@ public:
   std::map<worker_key, proto::StopAttempts> take_due(const lease_book& book,
                                                      time_point now);
 
+  /// Describes for users the orders that an attempt has yet to follow.
+  std::vector<std::string> explain(const lease_book& book,
+                                   const attempt_key& key) const;
+
   void add_warning(const attempt_key& key) {
     warnings_.insert(key);
   }

@@ -102,6 +102,10 @@ void drop_superseded(const proto::SpecChange& x, proto::TaskSpec& spec) {
     drop({"image", "image_login"});
   if (!exec.runs_in().image().empty() || exec.runs_in().has_archive())
     drop({"setup", "setup_input"});
+  if (auto& limits = x.values().timeouts();
+      (changes_option(x, "attempt_timeout") && !limits.has_attempt())
+      || (changes_option(x, "warn_signal") && limits.warn_signal().empty()))
+    drop({"warn_signal", "warn_before"});
   if (auto ram = exec.resources().ram_bytes();
       changes_option(x, "ram")
       && (ram == 0 || ram > spec.exec().resources().ram_max_bytes()))

@@ -6,6 +6,7 @@
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/task/attach_rules.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 #include "runtime/worker/folder_rules.hpp"
@@ -39,6 +40,15 @@ void mark_stopped(proto::FinishCommand::Item& end, proto::Reason why,
   out.set_peak_memory_bytes(end.peak_memory_bytes());
   out.set_cpu_ms(end.cpu_ms());
   end = std::move(out);
+}
+
+void note_fatal_warning(const attempt_timer& timer,
+                        proto::FinishCommand::Item& end) {
+  auto& name = timer.limit().warn_signal();
+  if (auto number = parse_signal(name);
+      number && end.exit_status() == 128 + number.value())
+    *end.mutable_error()->mutable_message()
+      += "; it does not handle its --warn-signal " + name;
 }
 
 } // namespace
@@ -231,6 +241,8 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
     limits.attempt = std::chrono::milliseconds{x.timer.limit().limit_ms()};
     mark_stopped(end, x.stop->reason, limits);
   }
+  if (x.timer.warned_after_ms() > 0 && end.reason() == proto::ATTEMPT_FAILED)
+    note_fatal_warning(x.timer, end);
   if (x.stop_reason() == proto::TASK_REGENERATED && x.regeneration)
     *end.mutable_regeneration() = *x.regeneration;
   if (auto left = pending_cleanups_.find(x.key);

@@ -201,6 +201,13 @@ CAF_TEST(only a result that has missed a change has a warning) {
   }
 }
 
+CAF_TEST(removing a time limit removes its warning) {
+  auto id = submit(command(
+    R"({"timeouts": {"attempt": "9s", "warnSignal": "USR1", "warnBefore": "1s"}})"));
+  CAF_CHECK_EQUAL(change(id, R"({"timeouts": {"attempt": null}})"), "");
+  CAF_CHECK(spec_of(id).timeouts().ByteSizeLong() == 0);
+}
+
 CAF_TEST(options that apply at once restart nothing) {
   auto id = submit(command());
   CAF_REQUIRE(lease(id));

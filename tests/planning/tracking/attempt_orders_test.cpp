@@ -63,6 +63,7 @@ CAF_TEST(a restart is repeated from the start of the command to its end) {
   orders.add_restart(key);
   CAF_CHECK(due_after(0s).refs_size() == 0);
   book.started(key, 1, now);
+  CAF_CHECK(orders.explain(book, key).at(0).starts_with("its restart"));
   CAF_CHECK(due_after(0s).reason() == proto::PREEMPTED);
   CAF_CHECK(due_after(4s).refs_size() == 0);
   CAF_CHECK(due_after(1s).refs_size() == 1);

@@ -110,6 +110,20 @@ CAF_TEST(a limit that comes after the stop is reported as too late) {
   CAF_CHECK(extend().is_too_late());
 }
 
+CAF_TEST(the error names a warning signal that has killed the command) {
+  proto::StopAttempts order;
+  auto& limit = *order.add_limits()
+    = time_limit_of({.attempt = 9s, .warn_after = 1s, .warn_signal = "HUP"});
+  assign_ref(*limit.mutable_ref(), key);
+  aut.on_stop_orders(step, order);
+  CAF_CHECK(!stops_after(1s) && last<worker_actions::warn_run>());
+  auto end = failed("signal_1", "");
+  end.set_exit_status(129);
+  aut.on_run_event(step, {key, run_ended{end}});
+  CAF_CHECK(
+    aut.table().end_of(key)->error().message().ends_with("--warn-signal HUP"));
+}
+
 CAF_TEST(a rejected assignment does not block an offer) {
   const attempt_key next{key.task, 2};
   aut.reject(step, next, "the assignment arrived too late");
