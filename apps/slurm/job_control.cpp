@@ -6,6 +6,7 @@
 #include "config/slurm/job_tables.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/attach_rules.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -168,6 +169,7 @@ result<> requeue_job(session& self, const job_record& job) {
     auto& change = *request.mutable_change();
     change.set_id(id);
     change.set_now(true);
+    change.set_key(make_idempotency_key());
     change.mutable_change()->add_options("env");
     (*change.mutable_change()
         ->mutable_values()
@@ -229,6 +231,7 @@ command_result update_jobs(session& self, const words& args) {
     proto::Request request;
     request.mutable_change()->set_id(to_string(job.task));
     auto& change = *request.mutable_change()->mutable_change();
+    request.mutable_change()->set_key(make_idempotency_key());
     change.add_options("attempt_timeout");
     change.mutable_values()->mutable_timeouts()->mutable_attempt()->set_seconds(
       limit);

@@ -10,6 +10,7 @@
 #include "runtime/json/proto_json.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/text/duration.hpp"
 
@@ -284,6 +285,7 @@ result<proto::Request> read_change_request(const call& x) {
     return change.error();
   proto::Request request;
   request.mutable_change()->set_id(id.value());
+  request.mutable_change()->set_key(make_idempotency_key());
   *request.mutable_change()->mutable_change() = std::move(change.value());
   return request;
 }

@@ -11,6 +11,7 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/stable_hash.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
@@ -301,10 +302,23 @@ find_target_if_allowed(const table_view& view,
   return okay ? x : okay.error();
 }
 
+bool was_applied(const table_view& view, const proto::ChangeRequest& x) {
+  auto id = parse_task_id(x.id());
+  return id && !x.key().empty()
+         && std::ranges::count(get_change(view, id.value()).key_hashes(),
+                               stable_hash(x.key()))
+              > 0;
+}
+
 } // namespace
 
 result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
                                 const change_context& terms) {
+  change_plan out;
+  if (was_applied(view, x)) {
+    out.reply.set_id(x.id());
+    return out;
+  }
   pin_start_time(*x.mutable_change()->mutable_values(), terms.date_ms);
   auto target = find_target_if_allowed(view, x);
   if (!target)
@@ -314,7 +328,6 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
   // All changes take effect immediately, so a restart would only lose work.
   if (!keys.empty() && std::ranges::all_of(keys, applies_at_once))
     x.clear_now();
-  change_plan out;
   auto& command = *out.command.mutable_change();
   auto after = change_builder{view, terms, command}.add_named(task, x);
   if (!after)
@@ -326,6 +339,8 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
       ec::conflict,
       "resume: after this change, the task could not use its checkpoint; to "
       "discard the checkpoint, use 'coppice retry --fresh'"};
+  if (!x.key().empty())
+    command.mutable_items(0)->set_key_hash(stable_hash(x.key()));
   command.set_based_on(get_change_count(view));
   command.set_restarts(x.now());
   command.set_retries(x.retry());

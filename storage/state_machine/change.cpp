@@ -57,6 +57,12 @@ std::optional<error> why_not_changed(context ctx,
 /// of a job.
 void record_change(context ctx, const change_item& x, proto::ChangeRow& out) {
   out.set_number(get_change_count(ctx.view));
+  if (x.key_hash() != 0 && get_format(ctx.view) >= lasting_changes_format) {
+    auto& hashes = *out.mutable_key_hashes();
+    if (hashes.size() >= max_recorded_changes)
+      hashes.erase(hashes.begin());
+    hashes.Add(x.key_hash());
+  }
   if (!x.what().empty()) {
     auto& history = *out.mutable_history();
     if (history.size() >= max_recorded_changes)

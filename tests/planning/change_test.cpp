@@ -201,6 +201,22 @@ CAF_TEST(only a result that has missed a change has a warning) {
   }
 }
 
+CAF_TEST(a delayed copy of a change does not undo a later change) {
+  auto id = submit(command());
+  for (const std::string weight : {"2", "3", "2"}) {
+    proto::ChangeRequest x;
+    x.set_id(to_string(machine::key(id)));
+    x.set_key("key " + weight);
+    *x.mutable_change() = unwrap(read_change("{\"weight\": " + weight + "}"));
+    run(aut.read([&](const table_view& view) {
+      return unwrap(
+               plan_change(view, x, {limits.max_payload_bytes, aut.now_ms}))
+        .command;
+    }));
+  }
+  CAF_CHECK(spec_of(id).weight() == 3);
+}
+
 CAF_TEST(removing a time limit removes its warning) {
   auto id = submit(command(
     R"({"timeouts": {"attempt": "9s", "warnSignal": "USR1", "warnBefore": "1s"}})"));

@@ -4,6 +4,7 @@
 #include "tests/simulation/user.hpp"
 
 #include "runtime/spec/dependencies.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "tests/simulation/coverage.hpp"
@@ -136,6 +137,7 @@ private:
     self_.has_intervened = true;
     proto::Request request;
     request.mutable_change()->set_id(self_.id);
+    request.mutable_change()->set_key(make_idempotency_key());
     request.mutable_change()->set_now(restarts);
     auto& change = *request.mutable_change()->mutable_change();
     auto& exec = *change.mutable_values()->mutable_exec();
@@ -167,6 +169,7 @@ private:
       x.limits.add(limit);
     proto::Request request;
     request.mutable_change()->set_id(self_.id);
+    request.mutable_change()->set_key(make_idempotency_key());
     auto& change = *request.mutable_change()->mutable_change();
     change.add_options("attempt_timeout");
     *change.mutable_values()->mutable_timeouts()->mutable_attempt()

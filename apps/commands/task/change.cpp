@@ -9,6 +9,7 @@
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/node_warnings.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/printable.hpp"
@@ -78,6 +79,7 @@ exit_code change_options(context& ctx, const proto::ChangeRequest& what,
   for (auto& id : ids) {
     proto::Request request;
     auto& x = *request.mutable_change() = what;
+    x.set_key(make_idempotency_key());
     x.set_id(id);
     proto::Reply reply;
     auto own = send_files(ctx, files, x);
