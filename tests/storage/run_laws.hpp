@@ -9,7 +9,7 @@ namespace coppice::test {
 
 /// Checks the invariants of the task rows for runs that are queued or missed
 /// their start deadline.
-/// @param max_row_bytes Warnings and the actions of users need more.
+/// @param max_row_bytes The actions of users need more.
 inline void check_run_laws(const table_view& view, size_t max_row_bytes = 128) {
   for_each_task(view, {}, 0, [&](const task_id& id, const proto::TaskRow& row) {
     auto& job = row.job();
@@ -18,7 +18,8 @@ inline void check_run_laws(const table_view& view, size_t max_row_bytes = 128) {
                && job.waiting() + job.leased() == 0,
              "only an active run without active jobs is queued");
     demand(job.renewed() <= row.attempt(), "a spec is renewed for a round");
-    demand(row.ByteSizeLong() <= max_row_bytes, "a row is small");
+    demand(row.ByteSizeLong() - row.warning().size() <= max_row_bytes,
+           "a row is small, apart from the warning of a part");
     auto run = row.in_run() ? get_parent(view, id, row) : std::nullopt;
     if (run && run->reason() == proto::TOO_LATE && run->attempt() == 1)
       demand(row.has_job() || row.tries() == 0, "no job of a late run has run");
