@@ -121,7 +121,7 @@ constexpr int64_t format_26_at = 1'798'731'721;
 
 constexpr int64_t format_27_at = 1'798'832'531;
 
-constexpr int64_t format_28_at = 1'798'882'179;
+constexpr int64_t format_28_at = 1'798'893'115;
 
 } // namespace
 
