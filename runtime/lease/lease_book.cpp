@@ -138,11 +138,11 @@ void lease_book::heard(const worker_key& worker, time_point now) {
   auto before = std::exchange(i->second.heard, at);
   if (at - before < clamp_lease_timeout(limits_.lease))
     return;
-  // For attempts that may outlast their node's silence, that silence does not
-  // count towards the stall timeout.
-  for (auto& key : i->second.attempts)
-    if (auto& x = entries_.at(key); x.facts.limits.is_patient)
-      x.changed += at - std::max(before, x.changed);
+  // A node's silence does not count towards the stall timeout.
+  for (auto& key : i->second.attempts) {
+    auto& x = entries_.at(key);
+    x.changed += at - std::max(before, x.changed);
+  }
 }
 
 void lease_book::started(const attempt_key& key, int64_t started_ms,
@@ -450,10 +450,10 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
                   proto::LEASE_EXPIRED};
   auto stalls = (x.facts.transfer.empty() ? x.changed : now_)
                 + clamp_lease_timeout(limits.stall);
-  // An attempt that may outlast its node's silence stalls only if its worker
-  // still reports after the stall deadline.
-  if (limits.is_patient && x.node->second.heard < stalls)
-    stalls = std::max<book_time>(stalls, now_ + limits_.tick);
+  // An attempt stalls only if its worker still reports after the deadline.
+  // Until then, each tick checks again.
+  if (x.node->second.heard < stalls)
+    stalls = std::max(stalls, now_ + book_time{1});
   if (limits.stall.count() > 0 && stalls < result.at)
     result = {stalls, proto::STALLED};
   if (auto end = end_of_attempt(x);

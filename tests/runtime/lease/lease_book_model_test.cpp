@@ -87,12 +87,19 @@ struct model {
     x.real_granted = x.real_changed = now;
     aut.grant(key, x.worker, x.on, left, now);
     all[key] = x;
-    heard.try_emplace(x.worker, book());
+    // The book knows a worker only while it holds attempts.
+    if (std::ranges::count_if(
+          all, [&](auto& y) { return y.second.worker == x.worker; })
+        == 1)
+      heard[x.worker] = book();
   }
 
   void report() {
     auto who = some_worker();
     aut.heard(who, now);
+    for (auto& [key, x] : all)
+      if (x.worker == who && book() - heard[who] >= limits.lease)
+        x.changed += book() - std::max(heard[who], x.changed);
     heard[who] = book();
     real_heard[who] = now;
   }
@@ -171,7 +178,9 @@ struct model {
       return std::pair{*x.stopping, true};
     }
     auto silent = std::max(heard[x.worker], x.granted) + patience(x);
-    auto stalled = x.on.stall > 0ms ? x.changed + x.on.stall : 9999h;
+    auto stalled = x.on.stall > 0ms && heard[x.worker] >= x.changed + x.on.stall
+                     ? x.changed + x.on.stall
+                     : 9999h;
     auto total = x.on.total > 0ms ? x.total : 9999h;
     auto first = std::min({silent, stalled, total});
     if (at < first)

@@ -232,6 +232,13 @@ CAF_TEST(progress that stands still stalls) {
   CAF_CHECK(!xs[0].final);
 }
 
+CAF_TEST(the silence of a worker is no stall even without patience) {
+  aut.grant(a, n1, {.no_answer = 60s, .stall = 5s}, 0ms, now);
+  CAF_CHECK(pass(30s).empty());
+  CAF_CHECK(pass_reporting(4s).empty());
+  CAF_CHECK(pass_reporting(2s).at(0).reason == proto::STALLED);
+}
+
 CAF_TEST(waiting for files is no stall) {
   aut.grant(a, n1, {0ms, 0ms, 20s}, 0ms, now);
   aut.transfers(a, "storing its outputs", now);
