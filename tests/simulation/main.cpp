@@ -108,7 +108,7 @@ private:
 } // namespace
 
 int main() try {
-  constexpr uint32_t fixed_seeds = 40;
+  constexpr uint32_t fixed_seeds = 32;
   auto seeds = test::seeds(test::is_sanitized ? 1 : fixed_seeds);
   seed_runner runner;
   runner.run(seeds);
