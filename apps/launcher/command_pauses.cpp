@@ -31,7 +31,7 @@ constexpr auto max_resume_retries = 2'000;
 bool await_frozen(std::vector<pid_t>& xs,
                   std::chrono::steady_clock::time_point end) {
   for (; !xs.empty(); xs.pop_back())
-    while (is_runnable(xs.back())) {
+    while (has_thread_in(xs.back(), "R")) {
       if (std::chrono::steady_clock::now() >= end)
         return false;
       std::this_thread::sleep_for(std::chrono::microseconds{200});
@@ -73,16 +73,20 @@ void command_pauses::end(uint64_t id) {
   if (found == all_.end())
     return;
   auto& x = found->second;
-  // If both signals reach the group during one fork, Linux gives the child only
-  // the SIGSTOP, and nothing would continue it.
-  if (std::ranges::any_of(x.processes, is_runnable)
-      && x.resume_retries++ < max_resume_retries) {
-    x.until = read_boot_time() + resume_retry_delay;
-    return;
-  }
   // Children first: a parent with job control must not find them stopped.
-  for (auto i = x.processes.rbegin(); i != x.processes.rend(); ++i)
-    kill(*i, SIGCONT);
+  for (auto& xs = x.processes; !xs.empty(); xs.pop_back()) {
+    // If both signals reach the group during one fork, Linux gives the child
+    // only the SIGSTOP, and nothing would continue it. A fork may also sleep.
+    if (has_thread_in(xs.back(), "RD")
+        && x.resume_retries++ < max_resume_retries) {
+      // After vfork, the parent cannot stop before its child goes on.
+      for (auto child : children_of(xs.back()))
+        kill(child, SIGCONT);
+      x.until = read_boot_time() + resume_retry_delay;
+      return;
+    }
+    kill(xs.back(), SIGCONT);
+  }
   kill(-x.group, SIGCONT);
   all_.erase(found);
 }

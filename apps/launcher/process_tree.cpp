@@ -115,11 +115,12 @@ unsigned long long start_time(pid_t pid) {
   return result;
 }
 
-bool is_runnable(pid_t pid) {
+bool has_thread_in(pid_t pid, std::string_view states) {
   auto threads = proc_folder(pid) + "/task/";
-  return std::ranges::any_of(names_in(threads), [&threads](auto& id) {
+  return std::ranges::any_of(names_in(threads), [&](auto& id) {
     auto text = read_all(threads + id + "/stat");
-    return text.substr(text.rfind(')') + 1).starts_with(" R");
+    auto state = text.rfind(')') + 2;
+    return state < text.size() && states.find(text[state]) != states.npos;
   });
 }
 

@@ -10,6 +10,7 @@
 #include <initializer_list>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -54,8 +55,8 @@ std::optional<file_id> file_of(int fd);
 /// Returns what `prctl(PR_SET_NAME)` set for *pid*; empty if it is gone.
 std::string process_name(pid_t pid);
 
-/// Returns whether a thread of *pid* has a processor, or waits for one.
-bool is_runnable(pid_t pid);
+/// Returns whether a thread of *pid* is in one of the *states* of proc(5).
+bool has_thread_in(pid_t pid, std::string_view states);
 
 /// Returns when *pid* was started, in ticks since boot; 0 if it has ended. With
 /// the pid it names a process for as long as the machine runs.
