@@ -327,6 +327,9 @@ void connection::write_next_part() {
 }
 
 void connection::watch(uint64_t number, std::function<void()> gone) {
+  // A closed connection lives on until its last handler has run.
+  if (number == number_ && !socket_.is_open())
+    return gone();
   if (number != number_ || !is_answering())
     return;
   gone_ = std::move(gone);
