@@ -59,10 +59,10 @@ void executor_state::perform(worker_actions::start_run& x) {
     what.folder = follow_takeover(what.folder);
     what.log_file = follow_takeover(what.log_file);
   }
-  if (what.previous > 0) {
+  if (what.previous > 0)
     what.previous_places = paths.places_of({key.task, what.previous});
+  if (key.attempt > 1)
     what.strays_killed = strays_killed;
-  }
   what.output = options.output;
   what.tells_all_output = options.tells_all_output;
   what.has_store = options.has_store;

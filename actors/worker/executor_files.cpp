@@ -5,7 +5,9 @@
 
 #include "actors/replies.hpp"
 #include "actors/worker/folder_record.hpp"
+#include "actors/worker/stable_path.hpp"
 #include "actors/worker/task_run.hpp"
+#include "actors/worker/temporary_folder.hpp"
 #include "files/attempt_files.hpp"
 #include "files/copies/work_disk.hpp"
 #include "files/environments/environment_shelf.hpp"
@@ -195,7 +197,7 @@ proto::Reply executor_files_state::read(const read_log& x) const {
 
 proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
   std::error_code err;
-  auto folder = follow_takeover(paths.folder(x.key));
+  auto folder = real_path_of(follow_takeover(paths.folder(x.key)));
   if (!fs::exists(folder, err))
     folder = kept->path_of(x.key);
   if (!fs::exists(folder, err))
@@ -230,7 +232,10 @@ void executor_files_state::release(const attempt_key& key, bool has_succeeded,
   auto folder = follow_takeover(paths.folder(key));
   if (folder != paths.folder(key))
     ::unlink(paths.folder(key).c_str());
+  remove_temporary_folder(folder);
   auto is_removed = ::rmdir(folder.c_str()) == 0; // Most are empty.
+  if (!is_removed) // The attempt may have been abandoned.
+    leave_stable_path(folder, true);
   auto has_unnamed_files
     = spec && !is_removed
       && !find_unnamed_files(

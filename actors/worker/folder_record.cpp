@@ -75,7 +75,9 @@ sync_recorded_folders(const std::vector<std::filesystem::path>& folders) {
 std::filesystem::path follow_takeover(const std::filesystem::path& path) {
   std::error_code err;
   auto target = std::filesystem::read_symlink(path, err);
-  return err ? path : path.parent_path() / target.filename();
+  return err || target.has_parent_path()
+           ? path
+           : path.parent_path() / target.filename();
 }
 
 } // namespace coppice

@@ -4,7 +4,9 @@
 #include "actors/worker/inherited_folders.hpp"
 
 #include "actors/worker/folder_record.hpp"
+#include "actors/worker/stable_path.hpp"
 #include "actors/worker/stray_processes.hpp"
+#include "actors/worker/temporary_folder.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
@@ -41,6 +43,8 @@ start_killing_strays(const fs::path& attempts,
   auto kill = [=] {
     kill_stray_processes(attempts, names);
     done->set_value();
+    for (auto& name : names)
+      remove_temporary_folder(attempts / name);
   };
   if (!run_in_own_thread(kill))
     kill();
@@ -93,6 +97,7 @@ retire_attempt_folders(const attempt_paths& paths,
     if (key && running.contains(*key))
       continue;
     ended.insert(from.filename());
+    leave_stable_path(from);
     auto is_kept = key && !is_symlink(from, err);
     // The folder of a successful attempt is kept too, because it may have files
     // that are not outputs.
@@ -108,6 +113,7 @@ retire_attempt_folders(const attempt_paths& paths,
       log::warn("executor cannot remove the old attempt {}: {}", from.string(),
                 err.message());
   }
+  free_stable_paths(attempts);
   return ended.empty() ? std::shared_future<void>{}
                        : start_killing_strays(attempts, ended);
 }

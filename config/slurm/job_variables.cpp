@@ -6,6 +6,7 @@
 #include "config/slurm/job_values.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
 namespace coppice::slurm {
 
@@ -25,6 +26,12 @@ words export_entries(std::string_view value) {
     out.back() += c;
   }
   return out;
+}
+
+/// The private TMPDIR of a task ends with its attempt, unlike that of a job.
+bool has_private_tmpdir(const variables& xs) {
+  return xs.contains("COPPICE_TMPDIR")
+         && value_in(xs, "TMPDIR") == xs.at("COPPICE_TMPDIR");
 }
 
 } // namespace
@@ -49,6 +56,8 @@ variables exported_variables(std::string_view value,
   if (std::ranges::any_of(entries, is_all))
     out = environment;
   std::erase_if(out, [](auto& x) { return is_set_for_each_job(x.first); });
+  if (has_private_tmpdir(environment))
+    out.erase("TMPDIR");
   for (auto& entry : entries)
     if (auto equals = entry.find('='); equals != entry.npos)
       out[entry.substr(0, equals)] = entry.substr(equals + 1);
@@ -63,6 +72,8 @@ variables instance_variables(const job_instance& x,
                 {"SLURM_CLUSTER_NAME", "coppice"},
                 {"SLURM_NODE_ALIASES", "(null)"},
                 {"TMPDIR", value_in(environment, "TMPDIR", "/tmp")}};
+  if (has_private_tmpdir(environment))
+    out["TMPDIR"] = std::filesystem::path{out["TMPDIR"]}.parent_path();
   auto set = [&](std::string_view names, const std::string& value) {
     for (auto& name : split_list(names, " "))
       out[name] = value;

@@ -114,6 +114,11 @@ void command_steps::on_request_withdrawn(command_step& step) {
   step.add(command_actions::remove_request{});
 }
 
+void command_steps::add_warning(command_step& step, const std::string& text) {
+  if (record_warning(text, *origin_.record.mutable_warnings()))
+    step.add(command_actions::write_note{"warning: " + text});
+}
+
 // -- the process --------------------------------------------------------------
 
 void command_steps::on_started(command_step& step, int64_t at_ms,
@@ -198,7 +203,7 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     step.emit(run_exited{});
   }
   if (is_success())
-    warn_of_missing_outputs(record(), end_);
+    add_folder_warnings(record(), end_);
   if (!end_.warning().empty())
     step.add(command_actions::write_note{"warning: " + end_.warning()});
   if (copies_)

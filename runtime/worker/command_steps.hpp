@@ -81,6 +81,9 @@ public:
   /// Notes in the output that a checkpoint was not saved.
   void on_checkpoint_refused(command_step& step, const std::string& why);
 
+  /// Adds a warning to the output, and to the result of the task.
+  void add_warning(command_step& step, const std::string& text);
+
   // -- the process ------------------------------------------------------------
 
   /// See `CommandStarted`.

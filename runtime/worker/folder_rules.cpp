@@ -7,6 +7,7 @@
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 
@@ -51,18 +52,29 @@ outputs_missing_in(const proto::CheckpointInfo& x,
   return out;
 }
 
-void warn_of_missing_outputs(const proto::FolderRecord& x,
-                             proto::FinishCommand::Item& end) {
-  if (x.missing_outputs().empty())
-    return;
+bool record_warning(const std::string& text,
+                    google::protobuf::RepeatedPtrField<std::string>& xs) {
+  constexpr int max_warnings = 3;
+  auto clean = clean_utf8(text, 600);
+  auto is_new = std::ranges::count(xs, clean) == 0;
+  if (is_new && xs.size() < max_warnings)
+    xs.Add(std::move(clean));
+  return is_new;
+}
+
+void add_folder_warnings(const proto::FolderRecord& x,
+                         proto::FinishCommand::Item& end) {
+  auto add = [&](const std::string& text) {
+    end.mutable_warning()->append((end.warning().empty() ? "" : "; ") + text);
+  };
   std::string names;
   for (auto& pattern : x.missing_outputs())
     names += (names.empty() ? "" : ", ") + in_quotes(pattern);
-  end.set_warning(
-    (end.warning().empty() ? "" : end.warning() + "; ")
-    + "its outputs may be incomplete: it resumed from a checkpoint without "
-      "what earlier attempts had written to "
-    + names);
+  if (!names.empty())
+    add("its outputs may be incomplete: it resumed from a checkpoint without "
+        "what earlier attempts had written to "
+        + names);
+  std::ranges::for_each(x.warnings(), add);
 }
 
 bool may_keep_folder(const proto::TaskSpec& spec,
@@ -87,7 +99,7 @@ void update_record_outputs(const proto::TaskFiles& files,
     if (x.has_resumed() && std::ranges::count(x.outputs(), pattern) == 0)
       added.add_missing_outputs(pattern);
   if (x.has_success())
-    warn_of_missing_outputs(added, *x.mutable_success());
+    add_folder_warnings(added, *x.mutable_success());
   auto& missing = *x.mutable_missing_outputs();
   missing.erase(
     std::remove_if(missing.begin(), missing.end(),

@@ -32,9 +32,15 @@ google::protobuf::RepeatedPtrField<std::string>
 outputs_missing_in(const proto::CheckpointInfo& x,
                    const proto::TaskFiles& files);
 
-/// Adds a warning to a success if outputs of earlier attempts are missing.
-void warn_of_missing_outputs(const proto::FolderRecord& x,
-                             proto::FinishCommand::Item& end);
+/// Adds a warning to *xs*, unless they have it, or have several already.
+/// @returns Whether *xs* did not have it.
+bool record_warning(const std::string& text,
+                    google::protobuf::RepeatedPtrField<std::string>& xs);
+
+/// Gives a success the warnings of its folder, and one more if outputs of
+/// earlier attempts are missing.
+void add_folder_warnings(const proto::FolderRecord& x,
+                         proto::FinishCommand::Item& end);
 
 /// Returns whether the folder of a command that has succeeded is kept if it has
 /// files that are not outputs.

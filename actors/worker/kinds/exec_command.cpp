@@ -6,8 +6,10 @@
 #include "actors/worker/environments/entering.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "actors/worker/stable_path.hpp"
 #include "actors/worker/start_command.hpp"
 #include "actors/worker/stray_processes.hpp"
+#include "actors/worker/temporary_folder.hpp"
 #include "files/attempt_files.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/gpu_devices.hpp"
@@ -63,7 +65,7 @@ result<> chown_attempt_folder(const std::filesystem::path& dir,
   };
   auto is_done = ::chmod(dir.c_str(), 0700) == 0 && give(dir / script_file)
                  && give(dir / "checkpoint") && give(dir / work_entry)
-                 && give(dir);
+                 && give(dir / "."); // It may be at its stable path.
   // Make the three parents traversable, whatever the umask is: "attempts", the
   // shard's folder, and `node_config::work_folder`.
   auto way = dir;
@@ -76,8 +78,15 @@ result<> chown_attempt_folder(const std::filesystem::path& dir,
   return ok();
 }
 
+/// An image has its own /tmp.
+bool wants_temporary_folder(const proto::ExecPayload& x) {
+  return (!x.has_runs_in() || x.runs_in().has_setup())
+         && !x.env().contains("TMPDIR") && !x.private_env().contains("TMPDIR");
+}
+
 proto::StartCommand command_for(const run_start& start,
-                                const command_settings& settings) {
+                                const command_settings& settings,
+                                bool has_temporary_folder) {
   auto& exec = start.spec->exec();
   proto::StartCommand x;
   x.set_steps_back(true);
@@ -95,6 +104,11 @@ proto::StartCommand command_for(const run_start& start,
     add_variable(x, "PATH",
                  settings.reporter.string() + ':' + own_search_path());
     add_variable(x, "COPPICE_PROGRAM", settings.program);
+  }
+  if (has_temporary_folder) {
+    auto path = temporary_folder_of(start.folder).string();
+    add_variable(x, "TMPDIR", path);
+    add_variable(x, "COPPICE_TMPDIR", path);
   }
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
@@ -114,7 +128,8 @@ proto::StartCommand command_for(const run_start& start,
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
   if (start.devices)
     set_visible_gpus(*start.devices, settings.has_amd_gpus, x);
-  x.set_working_folder(working_folder_of(start).string());
+  x.set_working_folder(resumes(exec) ? real_path_of(start.folder) / work_entry
+                                     : working_folder_of(start));
   x.set_standard_input(exec.stdin());
   x.set_log_file(start.log_file.string());
   auto& limits = *x.mutable_limits();
@@ -186,9 +201,13 @@ result<proto::StartCommand> prepare_command(const run_start& x,
     done = write_small_file(x.folder / script_file, with_line_feeds(script));
   if (done && x.checkpoint)
     done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
-  if (auto& user = who.rights.user; done && user)
+  auto& user = who.rights.user;
+  if (done && user)
     done = chown_attempt_folder(x.folder, user->ids);
-  auto out = command_for(x, settings);
+  auto out = command_for(
+    x, settings,
+    done && wants_temporary_folder(x.spec->exec())
+      && make_temporary_folder(x.folder, user ? &user->ids : nullptr));
   if (done)
     done = apply_attempt_context(x, settings, who, out);
   if (!done)
@@ -201,7 +220,12 @@ result<proto::StartCommand>
 prepare_side_command(const run_start& x, const command_settings& settings,
                      const command_identity& who,
                      const proto::ExecOrder& order) {
-  auto out = command_for(x, settings);
+  struct stat info {};
+  auto& user = who.rights.user;
+  auto out
+    = command_for(x, settings,
+                  ::lstat(temporary_folder_of(x.folder).c_str(), &info) == 0
+                    && info.st_uid == (user ? user->ids.uid() : ::geteuid()));
   *out.mutable_argv() = order.argv();
   // An image may have no bash.
   if (out.argv().empty())

@@ -245,6 +245,7 @@ void exec_host_state::apply_command_update(exec_attempt& x,
 void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   x.guard.look(); // The log may have grown since the last check.
   x.is_all_gone = how.is_all_gone() && !x.has_sessions;
+  x.has_strays = how.outlived_by() > 0;
   if (x.has_sessions)
     self->send(options.sessions, target_ended{x.start.launch_id});
   auto was_killed = how.signal() == SIGKILL || how.code() == 128 + SIGKILL;

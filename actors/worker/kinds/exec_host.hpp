@@ -248,6 +248,9 @@ struct exec_attempt {
   proto::CommandStarted process;
   /// The command has no process left that could still use its files.
   bool is_all_gone = false;
+
+  /// Processes of this attempt or of an earlier one could not be ended.
+  bool has_strays = false;
   /// The command is paused while its restart files are copied.
   bool is_paused = false;
   /// The command's memory usage at the last measurement.

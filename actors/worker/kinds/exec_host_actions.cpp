@@ -6,6 +6,7 @@
 #include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
 #include "actors/worker/kinds/small_file.hpp"
+#include "actors/worker/stable_path.hpp"
 #include "files/changed_inputs.hpp"
 #include "files/copies/work_disk.hpp"
 #include "runtime/lease/attempt_end.hpp"
@@ -64,6 +65,11 @@ void exec_host_state::perform_actions(exec_attempt& x) {
 // -- the process --------------------------------------------------------------
 
 void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
+  if (x.resume
+      && (x.has_strays
+          || !move_to_stable_path(x.start.folder, x.start.key.task)))
+    x.steps.add_warning(step, "it ran under another path, because processes of "
+                              "an earlier attempt could not be ended");
   auto command = x.rights ? prepare_command(x.start, options.commands,
                                             {x.rights.value(), x.token})
                           : x.rights.error();
@@ -221,8 +227,10 @@ void exec_host_state::clean_up(exec_attempt& x,
   *options.used_bytes -= x.used_bytes;
   if (attempts.size() == 1)
     *options.used_centicpus = 0;
-  if (x.resume)
+  if (x.resume) {
     update_transfer_warning(x);
+    leave_stable_path(x.start.folder, x.has_strays);
+  }
   if (!options.room)
     return;
   options.room->release(x.start.folder);

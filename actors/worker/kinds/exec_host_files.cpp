@@ -340,6 +340,7 @@ void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
   if (done.placed.origin.lacks_checkpoint)
     x.start.checkpoints.clear();
   x.resume = std::move(done.placed.resume);
+  x.has_strays = done.placed.has_strays;
   x.steps.on_inputs_fetched(step, x.start.spec, std::move(done.placed.origin));
 }
 

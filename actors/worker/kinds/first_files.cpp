@@ -20,12 +20,6 @@ namespace {
 
 std::optional<proto::FolderRecord>
 find_usable_record(const file_origins& from) {
-  constexpr std::chrono::seconds max_kill_time{10};
-  if (from.previous == 0
-      || (from.strays_killed.valid()
-          && from.strays_killed.wait_for(max_kill_time)
-               != std::future_status::ready))
-    return std::nullopt;
   auto out = peek_record(from.previous_places, from.record.work_id());
   if (!out)
     out = peek_record(from.previous_places, older_work_id_of(*from.spec));
@@ -62,7 +56,7 @@ result<> place_checkpoint(const file_access& how, const attempt_context& at,
 /// @returns Whether there were any. If not, the working folder is empty.
 result<bool> place_previous(const file_access& how, const attempt_context& at,
                             const file_origins& from, first_files& out) {
-  auto record = find_usable_record(from);
+  auto record = out.has_strays ? std::nullopt : find_usable_record(from);
   if (!record)
     return false;
   out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
@@ -151,6 +145,10 @@ result<first_files> place_first_files(const file_access& how,
                                       const attempt_context& at,
                                       const file_origins& from) {
   first_files out;
+  constexpr std::chrono::seconds max_kill_time{10};
+  out.has_strays = from.strays_killed.valid()
+                   && from.strays_killed.wait_for(max_kill_time)
+                        != std::future_status::ready;
   auto has_previous = place_previous(how, at, from, out);
   if (!has_previous)
     return has_previous.error();

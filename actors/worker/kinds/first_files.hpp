@@ -39,6 +39,9 @@ struct first_files {
   std::shared_ptr<resume_files> resume;
   /// Messages for the log of the attempt.
   std::vector<std::string> notes;
+
+  /// Processes that an earlier incarnation has left may still be there.
+  bool has_strays = false;
 };
 
 /// Fetches the inputs, and restores the work of earlier attempts: from a folder

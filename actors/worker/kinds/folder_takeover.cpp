@@ -4,6 +4,7 @@
 #include "actors/worker/kinds/folder_takeover.hpp"
 
 #include "actors/worker/folder_record.hpp"
+#include "actors/worker/stable_path.hpp"
 #include "files/restart_scan.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
@@ -26,9 +27,12 @@ namespace {
 /// Rewrites the absolute symlinks into the old working folder as relative
 /// links.
 bool relocate_links(const fs::path& folder, const fs::path& old_path,
-                    const std::optional<file_owner>& owner) {
+                    const attempt_context& at) {
+  auto& owner = at.owner;
+  auto stable = stable_path_of(at.folder, at.key.task) / work_entry;
   std::error_code err;
-  const std::array old_paths{old_path, fs::weakly_canonical(old_path, err)};
+  const std::array old_paths{old_path, fs::weakly_canonical(old_path, err),
+                             stable, fs::weakly_canonical(stable, err)};
   std::vector<std::pair<fs::path, fs::path>> links;
   for_each_below(folder, [&](auto& path, auto& info, int) {
     auto target
@@ -62,10 +66,10 @@ bool consume(const previous_folder& from, const attempt_context& at,
   remove_record(claimed);
   // Sync the removal of the record, so that a power cut cannot bring it back
   // for files that have changed.
-  auto is_done = record && (!record->is_synced() || sync_folder(claimed))
-                 && relocate_links(claimed / work_entry,
-                                   record->working_folder(), at.owner)
-                 && take(claimed / work_entry, *record);
+  auto is_done
+    = record && (!record->is_synced() || sync_folder(claimed))
+      && relocate_links(claimed / work_entry, record->working_folder(), at)
+      && take(claimed / work_entry, *record);
   remove_folder(claimed);
   return is_done;
 }
