@@ -229,13 +229,14 @@ void warn_of_old_outputs(const attempt_context& at,
 
 result<std::shared_ptr<const manifest>>
 cached_manifest(const file_access& how, const std::string& tree) {
-  if (auto known = how.cache->find_manifest(tree))
+  if (auto known = how.cache ? how.cache->find_manifest(tree) : nullptr)
     return known;
   auto read = read_manifests(how, {tree});
   if (!read)
     return read.error();
   auto out = std::make_shared<const manifest>(std::move(read.value().front()));
-  how.cache->put_manifest(tree, out);
+  if (how.cache)
+    how.cache->put_manifest(tree, out);
   return out;
 }
 
@@ -290,7 +291,12 @@ result<> fetch_inputs(const file_access& how, const attempt_context& at,
   add_cached_inputs(how, spec.exec().files());
   if (at.disk && !files.value()->empty() && !resumes(spec.exec()))
     return place_in_reused_folder(how, at, files.value());
-  auto to = claim_space_and_place(how, at, *files.value(), at.working_folder);
+  return fetch_into_work(how, at, *files.value());
+}
+
+result<> fetch_into_work(const file_access& how, const attempt_context& at,
+                         const manifest& files) {
+  auto to = claim_space_and_place(how, at, files, at.working_folder);
   return to ? result<>{ok()} : to.error();
 }
 

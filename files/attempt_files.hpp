@@ -52,7 +52,7 @@ struct attempt_context {
 
 using path_patterns = std::vector<std::string>;
 
-/// @pre *how* has a cache.
+/// Reads a manifest through the cache, if *how* has one.
 result<std::shared_ptr<const manifest>>
 cached_manifest(const file_access& how, const std::string& tree);
 
@@ -67,6 +67,10 @@ result<> complete_spec(const file_access& how, proto::TaskSpec& spec);
 result<> fetch_inputs(const file_access& how, const attempt_context& at,
                       proto::TaskSpec& spec,
                       const path_patterns& replaced = {});
+
+/// Downloads *files* into the working folder.
+result<> fetch_into_work(const file_access& how, const attempt_context& at,
+                         const manifest& files);
 
 /// Downloads a checkpoint into the attempt's folder.
 /// @param files The manifest of *tree*.

@@ -31,18 +31,6 @@ bool is_in_excluded(const proto::TaskFiles& files, std::filesystem::path path) {
   return false;
 }
 
-result<manifest> read_merged_manifest(const file_access& how,
-                                      const std::vector<std::string>& trees) {
-  auto all = read_manifests(how, trees);
-  if (!all)
-    return all.error();
-  manifest out;
-  for (auto& one : all.value())
-    std::ranges::move(one, std::back_inserter(out));
-  sort_manifest(out);
-  return out;
-}
-
 std::string format_path_list(std::vector<std::string> xs) {
   for (auto& x : xs)
     x = in_quotes(x);
@@ -51,11 +39,16 @@ std::string format_path_list(std::vector<std::string> xs) {
 
 } // namespace
 
-std::vector<std::string> copied_trees(const proto::TaskFiles& x) {
-  std::vector<std::string> out;
-  for (auto& input : x.inputs())
-    if (!input.is_readonly() && !input.is_split())
-      out.push_back(input.tree());
+result<manifest> read_merged_manifest(const file_access& how,
+                                      const std::vector<std::string>& trees) {
+  manifest out;
+  for (auto& tree : trees) {
+    auto one = cached_manifest(how, tree);
+    if (!one)
+      return one.error();
+    out.insert(out.end(), one.value()->begin(), one.value()->end());
+  }
+  sort_manifest(out);
   return out;
 }
 
@@ -69,14 +62,22 @@ std::vector<std::string> covered_patterns(const proto::CheckpointInfo& x,
   return out;
 }
 
+std::vector<std::string> saved_patterns(const proto::TaskFiles& files) {
+  proto::CheckpointInfo all;
+  *all.mutable_outputs() = files.outputs();
+  return covered_patterns(all, files);
+}
+
 bool is_covered_input(const proto::TaskFiles& files,
                       const std::vector<std::string>& patterns,
                       const std::string& path) {
   return std::ranges::any_of(patterns, [&](auto& pattern) {
     // Excluded outputs are not saved in a checkpoint.
-    return is_selected(pattern, path)
-           && (std::ranges::count(files.resume(), pattern) > 0
-               || !is_in_excluded(files, path));
+    auto selects = [&](auto& x) { return is_selected(x, path); };
+    return (selects(pattern) && std::ranges::count(files.resume(), pattern) > 0)
+           || ((selects(pattern)
+                || std::ranges::any_of(companions_of(pattern), selects))
+               && !is_in_excluded(files, path));
   });
 }
 

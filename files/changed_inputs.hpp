@@ -9,19 +9,24 @@
 #include "files/file_access.hpp"
 #include "proto/command.pb.h"
 #include "runtime/files/manifest.hpp"
+#include "runtime/spec/task_files.hpp"
 
 #include <string>
 #include <vector>
 
 namespace coppice {
 
-/// Returns the trees of the inputs that are copied into the folder as a whole.
-std::vector<std::string> copied_trees(const proto::TaskFiles& x);
+/// Returns the files of *trees*, of which a later one replaces an earlier one.
+result<manifest> read_merged_manifest(const file_access& how,
+                                      const std::vector<std::string>& trees);
 
 /// Returns the path patterns for which the checkpoint's files replace the
 /// inputs.
 std::vector<std::string> covered_patterns(const proto::CheckpointInfo& x,
                                           const proto::TaskFiles& files);
+
+/// Returns the same for a checkpoint that has all restart files and outputs.
+std::vector<std::string> saved_patterns(const proto::TaskFiles& files);
 
 /// Returns whether the input at *path* is skipped because it matches
 /// *patterns*, the result of `covered_patterns`.

@@ -57,7 +57,7 @@ copy_scanned(const scanned_file& x, const std::filesystem::path& to,
     return errno == ENOENT ? changed : failure();
   auto is_unchanged = [&] {
     struct stat info {};
-    return ::fstat(in.get(), &info) == 0 && stamp_of(info) == x.stamp;
+    return ::fstat(in.get(), &info) == 0 && x.stamp.matches(info);
   };
   if (!is_unchanged())
     return changed;

@@ -180,7 +180,9 @@ private:
                             : "it is neither a regular file nor a folder");
     }
     if (!x.name.empty())
-      out_.files.push_back({std::move(entry), x.from, stamp_of(info)});
+      out_.files.push_back(
+        {std::move(entry), x.from,
+         stamp_of(info, rules_.with_ctime && S_ISREG(info.st_mode))});
     return ok();
   }
 
@@ -226,9 +228,15 @@ file_source source_above(const file_source& x) {
   return {from.parent_path(), fs::path{x.name}.parent_path()};
 }
 
-file_stamp stamp_of(const struct stat& x) {
-  return {x.st_dev, x.st_ino, x.st_size,
-          x.st_mtim.tv_sec * 1'000'000'000 + x.st_mtim.tv_nsec};
+bool file_stamp::matches(const struct stat& x) const {
+  return stamp_of(x, changed_ns != 0) == *this;
+}
+
+file_stamp stamp_of(const struct stat& x, bool with_ctime) {
+  auto ns
+    = [](const timespec& t) { return t.tv_sec * 1'000'000'000 + t.tv_nsec; };
+  return {x.st_dev, x.st_ino, x.st_size, ns(x.st_mtim),
+          with_ctime ? ns(x.st_ctim) : 0};
 }
 
 bool restore_attributes(int fd, const proto::FileEntry& x) {

@@ -42,10 +42,16 @@ struct file_stamp {
   int64_t size = 0;
   int64_t written_ns = 0;
 
+  /// The ctime, which no program can set back; 0 if it is not compared.
+  int64_t changed_ns = 0;
+
+  /// Returns whether the file *x* still has this stamp.
+  bool matches(const struct stat& x) const;
+
   bool operator==(const file_stamp&) const = default;
 };
 
-file_stamp stamp_of(const struct stat& x);
+file_stamp stamp_of(const struct stat& x, bool with_ctime = false);
 
 /// Gives an open file the mode and modification time of *x*; build tools rely
 /// on that time.
@@ -96,6 +102,9 @@ struct scan_rules {
   bool follows = true;
   /// Whether what is in the folders among the sources is listed.
   bool enters_folders = true;
+
+  /// Whether stamps have the ctime, which a new name or mode changes, too.
+  bool with_ctime = false;
   /// Returns whether to skip an entry that was not named explicitly. The second
   /// argument is true for a folder.
   std::function<bool(const file_source&, bool)> ignores{};

@@ -91,12 +91,23 @@ result<> add_source(const std::filesystem::path& top,
   return ok();
 }
 
+void add_companions(const std::filesystem::path& top,
+                    const proto::TaskFiles& files, const std::string& pattern,
+                    std::vector<file_source>& out) {
+  for (auto& companion : companions_of(pattern))
+    for (auto& x : find_sources(top, companion, {}))
+      if (std::ranges::none_of(files.excludes(),
+                               [&](auto& y) { return is_excluded(y, x.name); }))
+        std::ignore = add_source(top, x.from, out); // It may lead out.
+}
+
 result<scanned_files> scan_patterns(const attempt_context& at,
                                     const proto::TaskFiles& files,
                                     bool are_outputs) {
   auto rules = scan_rules_for(at);
   rules.top = {at.working_folder, work_entry};
   rules.follows = false;
+  rules.with_ctime = true;
   // `rules.excludes` cannot be used: it would be matched against paths that
   // start with `work_entry`.
   auto is_left_out = [&](std::string_view name) {
@@ -116,7 +127,8 @@ result<scanned_files> scan_patterns(const attempt_context& at,
   std::error_code ignored;
   auto top = std::filesystem::weakly_canonical(at.working_folder, ignored);
   std::vector<file_source> sources;
-  for (auto& pattern : are_outputs ? files.outputs() : files.resume())
+  for (auto& pattern : are_outputs ? files.outputs() : files.resume()) {
+    add_companions(top, files, pattern, sources);
     for (auto& x : find_sources(at.working_folder, pattern, {})) {
       auto added = is_readonly_link(at, x.from)
                      ? ok()
@@ -125,6 +137,7 @@ result<scanned_files> scan_patterns(const attempt_context& at,
       if (!added && !are_outputs)
         return added.error();
     }
+  }
   auto found = scan_files(sources, rules);
   if (!found)
     return found.error();
@@ -185,6 +198,22 @@ uint64_t hash_content(const scanned_file& x) {
               : static_cast<uint64_t>(x.entry.written_ns());
 }
 
+/// Numbers the groups of files that are hard links of each other.
+scanned_files with_link_groups(scanned_files xs) {
+  std::map<std::pair<uint64_t, uint64_t>, proto::FileEntry*> seen;
+  uint32_t groups = 0;
+  for (auto& x : xs) {
+    if (x.entry.kind() != proto::FileEntry::FILE)
+      continue;
+    auto [first, is_new]
+      = seen.try_emplace({x.stamp.device, x.stamp.inode}, &x.entry);
+    if (!is_new && first->second->link_group() == 0)
+      first->second->set_link_group(++groups);
+    x.entry.set_link_group(first->second->link_group());
+  }
+  return xs;
+}
+
 bool is_restart_file(const scanned_file& x) {
   return !x.is_optional && x.entry.kind() != proto::FileEntry::FOLDER;
 }
@@ -195,30 +224,36 @@ result<scanned_files> scan_restart_files(const attempt_context& at,
                                          const proto::TaskFiles& files,
                                          bool adds_outputs) {
   auto own = scan_patterns(at, files, false);
-  if (!own || !adds_outputs)
+  if (!own)
     return own;
+  if (!adds_outputs)
+    return with_link_groups(std::move(own.value()));
   auto outputs = scan_patterns(at, files, true);
   auto parents = outputs ? scan_parents(at, files) : outputs.error();
   if (!parents)
     return parents;
-  return merge_lists(
+  return with_link_groups(merge_lists(
     std::move(own.value()),
-    merge_lists(std::move(outputs.value()), std::move(parents.value())));
+    merge_lists(std::move(outputs.value()), std::move(parents.value()))));
 }
 
-uint64_t digest_restart_files(const scanned_files& xs) {
+bool is_digest_of_content(const scanned_files& xs) {
   uint64_t bytes = 0;
   for (auto& x : xs)
     bytes += is_restart_file(x) ? x.entry.size() : 0;
+  return bytes <= max_compared_bytes;
+}
+
+uint64_t digest_restart_files(const scanned_files& xs) {
+  auto is_of_content = is_digest_of_content(xs);
   uint64_t out = 0;
   for (auto& x : xs) {
     if (!is_restart_file(x))
       continue;
     auto& entry = x.entry;
     auto version = entry.size() == 0 ? 0
-                   : bytes <= max_compared_bytes
-                     ? hash_content(x)
-                     : static_cast<uint64_t>(entry.written_ns());
+                   : is_of_content   ? hash_content(x)
+                                   : static_cast<uint64_t>(entry.written_ns());
     out = stable_hash(std::to_string(out) + ' ' + std::to_string(entry.size())
                       + ' ' + std::to_string(version) + ' ' + entry.path()
                       + '\0' + entry.target())

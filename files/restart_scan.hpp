@@ -25,6 +25,9 @@ result<scanned_files> scan_restart_files(const attempt_context& at,
 /// Returns `CheckpointInfo::digest` for a list; 0 if it has no restart file.
 uint64_t digest_restart_files(const scanned_files& xs);
 
+/// Returns whether the digest is of contents, rather than of sizes and times.
+bool is_digest_of_content(const scanned_files& xs);
+
 /// Returns when the last restart file was written, Unix time in milliseconds.
 int64_t last_written_ms(const scanned_files& xs);
 

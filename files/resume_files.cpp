@@ -3,9 +3,12 @@
 
 #include "files/resume_files.hpp"
 
+#include "files/changed_inputs.hpp"
 #include "files/copies/readonly_inputs.hpp"
+#include "files/copies/work_disk.hpp"
 #include "files/file_copy.hpp"
 #include "files/object_writer.hpp"
+#include "files/unnamed_files.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/os/files.hpp"
@@ -80,6 +83,7 @@ resume_files::resume_files(attempt_context at, proto::TaskFiles files,
                            uint64_t initial_digest)
   : at_(std::move(at)),
     files_(std::move(files)),
+    placed_(at_.folder),
     copies_(at_.folder.string() + "-copy"),
     initial_digest_(initial_digest) {
   // nop
@@ -158,6 +162,8 @@ resume_files::saved
 resume_files::save_what_fits(const file_access& how,
                              const std::function<saved(bool)>& save) {
   outputs_failure_.clear();
+  if (auto read = read_inputs(how); !read)
+    return read.error();
   auto out = save(true);
   if (out || files_.outputs().empty() || how.is_cancelled())
     return out;
@@ -173,8 +179,36 @@ resume_files::save_what_fits(const file_access& how,
 bool resume_files::is_worth_saving(const listing& xs, bool adds_outputs) const {
   // A program may remove its restart file before it writes the next one.
   auto digest = digest_restart_files(xs);
-  return digest != 0 && digest != initial_digest_
-         && (adds_outputs || digest != saved_digest_);
+  if (digest == 0
+      || (digest != initial_digest_
+          && (adds_outputs || digest != saved_digest_)))
+    return digest != 0;
+  // An edit of a large file may have kept its size and its time.
+  return !is_digest_of_content(xs) && std::ranges::any_of(xs, [&](auto& x) {
+    auto known = saved_.find(x.entry.path());
+    return !x.is_optional && x.entry.kind() == proto::FileEntry::FILE
+           && !placed_.contains(path_in_work(x.entry.path()), x.stamp)
+           && (known == saved_.end() || known->second != x.stamp);
+  });
+}
+
+result<> resume_files::read_inputs(const file_access& how) {
+  if (inputs_)
+    return ok();
+  auto trees = copied_trees(files_);
+  if (!trees.empty() && at_.disk && !at_.disk->spares.detects_all_writes())
+    trees.clear();
+  auto all = read_merged_manifest(how, trees);
+  if (!all && may_pass(all.error()))
+    return all.error();
+  inputs_ = all ? std::move(all.value()) : manifest{};
+  return ok();
+}
+
+const proto::FileEntry* resume_files::find_input(const scanned_file& x) const {
+  auto path = path_in_work(x.entry.path());
+  return inputs_ && placed_.contains(path, x.stamp) ? find_entry(*inputs_, path)
+                                                    : nullptr;
 }
 
 result<resume_files::listing> resume_files::scan(bool adds_outputs) const {
@@ -215,7 +249,7 @@ resume_files::copy_snapshot(const command_freezer& hold, capture_rules rules) {
     auto is_quiet
       = (x.is_optional || (known != saved_.end() && known->second == x.stamp))
         && x.stamp.written_ns < quiet_since_ns;
-    if (x.entry.kind() != proto::FileEntry::FILE
+    if (x.entry.kind() != proto::FileEntry::FILE || find_input(x)
         || (is_quiet && !rules.copies_all))
       continue;
     x.head = rules.copies_all ? nullptr : head_of(x);
@@ -253,10 +287,13 @@ resume_files::head_of(const scanned_file& x) const {
 
 void resume_files::add_stored_chunks(scanned_file& x) const {
   auto known = saved_.find(x.entry.path());
-  if (!x.is_optional || known == saved_.end() || known->second != x.stamp
-      || x.stamp.written_ns >= stored_quiet_ns_)
-    return;
-  if (auto* before = find_entry(stored_, x.entry.path())) {
+  auto is_quiet_output = x.is_optional && known != saved_.end()
+                         && known->second == x.stamp
+                         && x.stamp.written_ns < stored_quiet_ns_;
+  auto* before = find_input(x);
+  if (!before && is_quiet_output)
+    before = find_entry(stored_, x.entry.path());
+  if (before) {
     *x.entry.mutable_chunks() = before->chunks();
     x.entry.set_chunk_bytes(before->chunk_bytes());
   }
@@ -266,6 +303,7 @@ resume_files::saved resume_files::store(const file_access& how, listing xs,
                                         bool adds_outputs) {
   if (!is_worth_saving(xs, adds_outputs))
     return {std::nullopt};
+  auto left = list_left_behind(at_, files_, how.cache.get(), xs);
   auto quiet_ns = (wall_clock_ms() - mapped_lag_ms) * 1'000'000;
   for (auto& x : xs)
     add_stored_chunks(x);
@@ -273,8 +311,11 @@ resume_files::saved resume_files::store(const file_access& how, listing xs,
   for (auto& x : xs)
     if (x.head && x.head->is_rewritten)
       rewritten_.insert(x.entry.path());
-  if (!done && done.error().code == ec::not_found)
-    stored_.clear(); // The reused chunks may have been erased.
+  if (!done && done.error().code == ec::not_found) {
+    // The reused chunks may have been erased.
+    stored_.clear();
+    inputs_.emplace();
+  }
   if (!done)
     return done.error();
   stored_ = std::move(done.value().large_files);
@@ -283,6 +324,9 @@ resume_files::saved resume_files::store(const file_access& how, listing xs,
   checkpoint out{std::move(done.value().tree), {}};
   out.info.set_digest(saved_digest_);
   out.info.set_written_ms(last_written_ms(xs));
+  if (!left.empty())
+    out.info.add_warnings(left_behind_warning(
+      {at_.key.task, at_.number ? at_.number->load() : at_.key.attempt}, left));
   if (adds_outputs)
     *out.info.mutable_outputs() = files_.outputs();
   return {std::optional{std::move(out)}};

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "files/placed_inputs.hpp"
 #include "files/restart_scan.hpp"
 #include "proto/command.pb.h"
 
@@ -69,6 +70,12 @@ private:
     bool copies_all = false;
   };
 
+  /// Reads `inputs_`, unless that is done.
+  result<> read_inputs(const file_access& how);
+
+  /// Returns the input that *x* is an unchanged copy of; null if there is none.
+  const proto::FileEntry* find_input(const scanned_file& x) const;
+
   result<listing> scan(bool adds_outputs) const;
 
   result<> check_fit(const file_access& how, bool adds_outputs) const;
@@ -87,8 +94,8 @@ private:
   result<listing> copy_snapshot(const command_freezer& hold,
                                 capture_rules rules);
 
-  /// Reuses the stored chunk ids of an unchanged output, so that it is not read
-  /// again.
+  /// Reuses the stored chunk ids of an unchanged input or output, so that it is
+  /// not read again.
   void add_stored_chunks(scanned_file& x) const;
 
   /// Returns the part of a file that needs no copy if the file has only grown.
@@ -99,6 +106,10 @@ private:
   attempt_context at_;
 
   proto::TaskFiles files_;
+  const placed_inputs placed_;
+
+  /// The inputs whose chunks a checkpoint may refer to.
+  std::optional<manifest> inputs_;
 
   /// Folder for the snapshot copies. The command's user cannot access it.
   std::filesystem::path copies_;

@@ -18,6 +18,7 @@
 
 #include <cerrno>
 #include <cstdio>
+#include <map>
 #include <string>
 #include <utility>
 #include <vector>
@@ -79,6 +80,9 @@ public:
     for (auto& x : files_)
       if (auto okay = write_file(x); !okay)
         return okay;
+    for (auto* x : hard_links_)
+      if (auto okay = make_hard_link(*x); !okay)
+        return okay;
     return ok();
   }
 
@@ -118,6 +122,12 @@ private:
         return to_.cannot_write(x.path());
       return publish(x, place.value());
     }
+    if (x.link_group() != 0
+        && !link_groups_.try_emplace(x.link_group(), &x).second) {
+      hard_links_.push_back(&x);
+      done_bytes_ += x.size();
+      return ok();
+    }
     if (x.size() > 0
         && count_same_chunks(dir, name, x, false) == x.chunks_size()) {
       done_bytes_ += x.size();
@@ -130,6 +140,21 @@ private:
         done_bytes_ += chunk_size(x, i);
       else
         wanted_.push_back({&x, i});
+    return ok();
+  }
+
+  result<> make_hard_link(const proto::FileEntry& x) {
+    auto first = locate_entry(*link_groups_[x.link_group()]);
+    const unique_fd from{first ? ::fcntl(first.value().dir, F_DUPFD_CLOEXEC, 0)
+                               : -1};
+    auto place = first ? locate_entry(x) : first;
+    if (!place)
+      return place.error();
+    auto& [dir, name, draft] = place.value();
+    ::unlinkat(dir, name.c_str(), 0);
+    if (::linkat(from.get(), first.value().name.c_str(), dir, name.c_str(), 0)
+        != 0)
+      return to_.cannot_write(x.path());
     return ok();
   }
 
@@ -212,6 +237,10 @@ private:
   uint64_t all_bytes_;
   uint64_t done_bytes_ = 0;
   std::vector<open_file> files_;
+
+  /// The first file of each `link_group`, and all the others.
+  std::map<uint32_t, const proto::FileEntry*> link_groups_;
+  std::vector<const proto::FileEntry*> hard_links_;
   /// The chunks that `files_` needs, in order, and the index of the first one
   /// not fetched yet.
   std::vector<std::pair<const proto::FileEntry*, int>> wanted_;

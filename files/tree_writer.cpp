@@ -124,7 +124,7 @@ private:
       return error{ec::invalid_argument, data.error().message};
     struct stat info {};
     if (data.value().size() != n || ::fstat(file_.get(), &info) != 0
-        || (stamp_of(info) != x.stamp
+        || (!x.stamp.matches(info)
             && !has_only_grown(x, stamp_of(info),
                                offset_ + n == x.entry.size())))
       return file_changed_error(x);
@@ -163,7 +163,7 @@ result<file_order> upload_order(const std::vector<scanned_file>& xs,
   file_order small;
   file_order others;
   for (size_t i = 0; i < xs.size(); ++i) {
-    auto size = entries[i].size();
+    auto size = entries[i].chunks().empty() ? entries[i].size() : 0;
     (size > 0 && size <= small_chunk_bytes ? small : others).push_back(i);
   }
   if (small.size() < many_small_files)
@@ -237,8 +237,10 @@ result<stored_files> store_files(const file_access& how,
                         [&](size_t i) { return !xs[i].is_optional; });
   chunk_cutter cutter{xs, std::move(order.value()), entries,
                       to.value().chunk_bytes(out.tree.bytes())};
-  if (auto okay = put_chunks(how, to.value(), cutter, out.tree.bytes());
-      !okay) {
+  uint64_t unread_bytes = 0;
+  for (auto& x : xs)
+    unread_bytes += x.entry.chunks().empty() ? x.entry.size() : 0;
+  if (auto okay = put_chunks(how, to.value(), cutter, unread_bytes); !okay) {
     if (okay.error().code == ec::storage_failure)
       okay.error().message
         += " (the files total " + render_bytes(out.tree.bytes()) + ')';

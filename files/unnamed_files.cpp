@@ -6,7 +6,10 @@
 #include "files/attempt_files.hpp"
 #include "files/file_scan.hpp"
 #include "files/folder_reader.hpp"
+#include "files/placed_inputs.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <sys/stat.h>
 
@@ -48,9 +51,10 @@ bool is_accounted_for(const proto::TaskFiles& files, const std::string& path) {
 
 } // namespace
 
-std::vector<std::string> find_unnamed_files(const fs::path& folder,
-                                            const proto::TaskFiles& files,
-                                            chunk_cache* cache, size_t limit) {
+std::vector<std::string> find_unnamed_files(
+  const fs::path& folder, const proto::TaskFiles& files, chunk_cache* cache,
+  size_t limit,
+  const std::function<bool(const std::string&, const file_stamp&)>& skips) {
   input_manifests inputs;
   for (auto& x : files.inputs())
     if (auto known = cache ? cache->find_manifest(x.tree()) : nullptr)
@@ -67,13 +71,47 @@ std::vector<std::string> find_unnamed_files(const fs::path& folder,
     auto path = i->path().native().substr(folder.native().size() + 1);
     if (is_accounted_for(files, path))
       i.disable_recursion_pending();
-    else if (struct stat info{}; ::lstat(i->path().c_str(), &info) == 0
-                                 && S_ISREG(info.st_mode)
-                                 && !is_untouched_input(inputs, path, info))
+    else if (struct stat info{};
+             ::lstat(i->path().c_str(), &info) == 0 && S_ISREG(info.st_mode)
+             && !is_untouched_input(inputs, path, info)
+             && !(skips && skips(path, stamp_of(info, true))))
       out.push_back(std::move(path));
   }
   std::ranges::sort(out);
   return out;
+}
+
+std::string list_left_behind(const attempt_context& at, proto::TaskFiles files,
+                             chunk_cache* cache, const scanned_files& saved) {
+  constexpr size_t max_names = 5;
+  files.mutable_outputs()->MergeFrom(files.resume());
+  for (auto i = files.outputs_size(); i-- > 0;) {
+    auto pattern = tidy_path(files.outputs(i));
+    files.add_outputs(pattern + "-shm"); // SQLite rebuilds it.
+    for (auto& x : companions_of(pattern))
+      files.add_outputs(x);
+  }
+  const placed_inputs inputs{at.folder};
+  auto is_kept = [&](const std::string& path, const file_stamp& stamp) {
+    return inputs.contains(path, stamp)
+           || std::ranges::binary_search(
+             saved, join_paths(work_entry, path), {},
+             [](auto& x) -> auto& { return x.entry.path(); });
+  };
+  auto paths = find_unnamed_files(at.working_folder, files, cache,
+                                  max_names + 1, is_kept);
+  std::string out;
+  for (size_t i = 0; i < std::min(paths.size(), max_names); ++i)
+    out += (i > 0 ? ", " : "") + in_quotes(clean_utf8(paths[i], 60));
+  return out + (paths.size() > max_names ? " and more" : "");
+}
+
+std::string left_behind_warning(const attempt_key& key,
+                                const std::string& names) {
+  return "it resumed without " + names + " (see 'coppice get "
+         + to_string(key.task) + " --attempt=" + std::to_string(key.attempt)
+         + "'); '--resume .' keeps all files, and --exclude marks those that "
+           "are not needed";
 }
 
 } // namespace coppice

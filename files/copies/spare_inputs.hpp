@@ -57,6 +57,11 @@ public:
   /// limit.
   void prune(clock::duration age);
 
+  /// Returns whether each write on this disk changes the ctime of its file.
+  bool detects_all_writes() {
+    return open();
+  }
+
 private:
   std::optional<folder> find(uint64_t user, const manifest_ptr& wanted);
 

@@ -7,6 +7,7 @@
 
 #include <string>
 #include <string_view>
+#include <vector>
 
 // Paths inside a tree, and the patterns that select them.
 
@@ -45,5 +46,9 @@ bool may_select_below(std::string_view pattern, std::string_view folder);
 /// only in its last component, and the folder above that is an empty folder in
 /// *xs*.
 bool may_select_nothing(std::string_view pattern, const manifest& xs);
+
+/// Returns the patterns of the files that programs keep beside those of
+/// *pattern*: the logs of SQLite, and unfinished downloads.
+std::vector<std::string> companions_of(std::string_view pattern);
 
 } // namespace coppice

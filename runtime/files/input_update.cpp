@@ -13,7 +13,12 @@ namespace coppice {
 
 namespace {
 
-/// Null stands for a path that does not exist.
+bool is_folder_entry(const proto::FileEntry* x) {
+  return x && x->kind() == proto::FileEntry::FOLDER;
+}
+
+} // namespace
+
 bool has_same_content(const proto::FileEntry* x, const proto::FileEntry* y) {
   if (!x || !y)
     return x == y;
@@ -28,11 +33,6 @@ bool has_same_content(const proto::FileEntry* x, const proto::FileEntry* y) {
            : x->written_ns() == y->written_ns();
 }
 
-bool is_folder_entry(const proto::FileEntry* x) {
-  return x && x->kind() == proto::FileEntry::FOLDER;
-}
-
-/// Returns the paths that differ, in order.
 std::set<std::string> changed_paths(const input_versions& x) {
   std::set<std::string> out;
   for (auto* side : {&x.before, &x.after})
@@ -45,8 +45,6 @@ std::set<std::string> changed_paths(const input_versions& x) {
     }
   return out;
 }
-
-} // namespace
 
 input_update
 update_inputs(const input_versions& inputs, std::string_view folder,

@@ -8,6 +8,7 @@
 #include "runtime/files/manifest.hpp"
 
 #include <functional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -27,6 +28,12 @@ struct input_update {
   /// updated.
   std::vector<std::string> conflicts;
 };
+
+/// Null stands for a path that does not exist.
+bool has_same_content(const proto::FileEntry* x, const proto::FileEntry* y);
+
+/// Returns the paths whose content or mode differs.
+std::set<std::string> changed_paths(const input_versions& x);
 
 /// Replaces the copies of inputs in a checkpoint where the inputs differ.
 /// @param folder The folder in *checkpoint* that the inputs were placed in.

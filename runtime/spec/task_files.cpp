@@ -180,4 +180,19 @@ all_inputs_of(const proto::ExecPayload& x) {
   return out;
 }
 
+std::vector<std::string> copied_trees(const proto::TaskFiles& x) {
+  std::vector<std::string> out;
+  for (auto& input : x.inputs())
+    if (!input.is_readonly() && !input.is_split())
+      out.push_back(input.tree());
+  return out;
+}
+
+bool renames_saved_files(const proto::TaskFiles& before,
+                         const proto::TaskFiles& after) {
+  return !after.resume().empty()
+         && !(std::ranges::equal(before.resume(), after.resume())
+              && std::ranges::equal(before.outputs(), after.outputs()));
+}
+
 } // namespace coppice

@@ -65,4 +65,12 @@ result<> check_stored(const proto::DefinitionCommand& x);
 /// Returns the inputs of a command, and the files of its environment.
 std::vector<const proto::FileInput*> all_inputs_of(const proto::ExecPayload& x);
 
+/// Returns the trees of the inputs that are copied into the folder as a whole.
+std::vector<std::string> copied_trees(const proto::TaskFiles& x);
+
+/// Returns whether a change leaves a command with `--resume`, and with other
+/// restart files or outputs than it had.
+bool renames_saved_files(const proto::TaskFiles& before,
+                         const proto::TaskFiles& after);
+
 } // namespace coppice
