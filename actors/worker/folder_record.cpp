@@ -20,7 +20,7 @@ namespace {
 
 constexpr auto record_file_name = ".coppice-record";
 
-constexpr size_t max_record_bytes = size_t{200} << 10;
+constexpr size_t max_record_bytes = size_t{1} << 20;
 
 const std::string& own_boot_id() {
   static const auto id = [] {

@@ -124,7 +124,8 @@ reusable_folders find_reusable_folders(const attempt_paths& paths) {
     auto key = parse_folder_name(path.filename());
     auto record = key ? read_record(path) : std::nullopt;
     if (record && out[key->task].attempt < key->attempt)
-      out[key->task] = {key->attempt, !record->is_saved()};
+      out[key->task]
+        = {key->attempt, !record->is_saved() && !record->needs_change()};
   }
   return out;
 }

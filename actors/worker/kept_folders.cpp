@@ -59,10 +59,27 @@ void mark_as_succeeded(const fs::path& folder) {
 }
 
 kept_folders::kept_folders(fs::path shelf) : root_(std::move(shelf)) {
-  std::error_code err;
-  for (fs::directory_iterator i{root_, err}, end; !err && i != end;
-       i.increment(err))
-    if (auto key = parse_folder_name(i->path().filename()))
+  refresh();
+}
+
+void kept_folders::refresh() {
+  auto modified_ms = [](const fs::path& x) -> int64_t {
+    struct stat info {};
+    return ::lstat(x.c_str(), &info) == 0
+             ? stamp_of(info).written_ns / 1'000'000
+             : 0;
+  };
+  // Each time is listed twice, because a change may fall into the same tick.
+  auto root_ms = modified_ms(root_);
+  if (root_ms
+      == std::exchange(listed_ms_[1], std::exchange(listed_ms_[0], root_ms)))
+    return;
+  std::erase_if(all_, [&](auto& x) {
+    return modified_ms(path_of(x.first)) != x.second.ended_ms;
+  });
+  for (auto& path : entries_of(root_))
+    if (auto key = parse_folder_name(path.filename());
+        key && !all_.contains(*key))
       enter(*key);
 }
 
@@ -74,22 +91,18 @@ void kept_folders::add(const attempt_key& key, const fs::path& folder) {
 }
 
 void kept_folders::prune(const folder_bounds& bounds) {
+  refresh();
   if (all_.empty())
     return;
   std::error_code err;
   auto disk = fs::space(root_, err);
-  auto find_excess = [&] {
-    std::vector<kept_folder> xs;
-    for (auto& [key, x] : all_)
-      xs.push_back(x);
-    return folders_to_remove(std::move(xs), bounds,
-                             {disk.capacity, disk.available}, wall_clock_ms());
-  };
-  if (find_excess().empty())
-    return;
-  // Forget the folders that later attempts have taken over.
-  std::erase_if(all_, [&](auto& x) { return !exists(path_of(x.first), err); });
-  for (auto& key : find_excess()) {
+  std::vector<kept_folder> xs;
+  xs.reserve(all_.size());
+  for (auto& [key, x] : all_)
+    xs.push_back(x);
+  for (auto& key :
+       folders_to_remove(std::move(xs), bounds, {disk.capacity, disk.available},
+                         wall_clock_ms())) {
     if (all_.extract(key).mapped().has_outputs)
       log::warn("executor removes the folder of {}, with the outputs in it",
                 to_string(key));

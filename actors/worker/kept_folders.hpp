@@ -5,6 +5,7 @@
 
 #include "runtime/task/folder_bounds.hpp"
 
+#include <array>
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -46,6 +47,10 @@ public:
   }
 
 private:
+  /// Follows what later attempts have taken from the kept folders, or left
+  /// there.
+  void refresh();
+
   /// Measures and registers a kept folder, or removes it if the command left no
   /// files there.
   void enter(const attempt_key& key);
@@ -53,6 +58,9 @@ private:
   std::filesystem::path root_;
 
   std::map<attempt_key, kept_folder> all_;
+
+  /// The modification time of the root at the last two calls of `refresh`.
+  std::array<int64_t, 2> listed_ms_{};
 };
 
 } // namespace coppice

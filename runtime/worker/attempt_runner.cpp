@@ -66,6 +66,7 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.may_regenerate = what.may_regenerate();
   x.reusable_from
     = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
+  x.unchanged_from = what.reusable_from();
   x.booked.size = size_of(*x.spec);
   if (x.spec->timeouts().has_attempt())
     x.timer = attempt_timer{limit_in(*x.spec)};
@@ -207,6 +208,7 @@ void attempt_runner::start_or_block(worker_step& step, worker_attempt& x) {
       folder != options_.folders.end() && x.reusable_from > 0
       && folder->second.attempt >= x.reusable_from)
     what.previous = folder->second.attempt;
+  what.follows_change = what.previous < x.unchanged_from;
   if (options_.pool->has_gpus())
     what.devices = x.booked.devices;
   if (x.adoptable) {

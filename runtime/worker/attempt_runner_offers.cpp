@@ -151,9 +151,12 @@ void attempt_runner::remember_folder(const worker_attempt& x) {
   if (x.folder == folder_use::none)
     return;
   auto& all = options_.folders;
-  if (all.size() >= max_reusable_folders)
-    all.erase(all.begin());
   all[x.key.task] = {x.key.attempt, x.folder == folder_use::unsaved_work};
+  if (all.size() <= max_reusable_folders)
+    return;
+  auto saved = std::ranges::find(all, false,
+                                 [](auto& y) { return y.second.is_unsaved; });
+  all.erase(saved != all.end() ? saved : all.begin());
 }
 
 void attempt_runner::sync_folders(worker_step& step) const {

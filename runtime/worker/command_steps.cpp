@@ -23,14 +23,14 @@ command_steps::command_steps(const worker_actions::start_run& start,
   : spec_(start.spec),
     holds_exits_(holds_exits),
     is_adopted_(start.is_adopted),
-    has_previous_folder_(start.previous > 0),
+    has_previous_folder_(start.previous > 0 && has_files(spec_->exec())),
     has_stored_checkpoint_(!start.checkpoints.empty()
                            && !start.checkpoints[0].tree().empty()),
     stop_(start.stop) {
   if (is_adopted_ && start.note)
     origin_ = origin_of_adopted(*start.note);
-  else if (!start.is_exclusive && has_files(spec_->exec()))
-    origin_.record.set_work_id(work_id_of(*spec_));
+  else if (!start.is_exclusive)
+    origin_.record = first_record_of(*spec_);
   if (start.checkpoints.empty())
     return;
   origin_.record.set_has_resumed(true);
@@ -208,6 +208,8 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     step.add(command_actions::write_note{"warning: " + end_.warning()});
   if (copies_)
     plan_last_copy(step, exit.how);
+  else if (!is_success())
+    keep_for_change(step, exit.how);
   if (is_success())
     plan_outputs(step);
   if (job_ != command_job::none && job_ != command_job::read_checkpoint) {

@@ -224,6 +224,10 @@ private:
   /// with the EXECUTOR.
   void leave_folder(command_step& step, folder_use use);
 
+  /// Leaves the folder for an attempt that follows a change of the task, such
+  /// as a corrected `--resume`.
+  void keep_for_change(command_step& step, const proto::CommandExited& how);
+
   /// Polls, copies or stops waiting, whichever is due.
   void check_restart_timers(command_step& step);
 

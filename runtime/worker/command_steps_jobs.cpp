@@ -169,8 +169,7 @@ void command_steps::on_checkpoint_stored(command_step& step,
     has_skipped_checkpoint_ = true;
   auto has_no_files = !failure && is_last_copy && !copies_->has_copy();
   if (is_last_copy && !failure && !omits_outputs && has_unsaved_work())
-    leave_folder(step,
-                 has_no_files ? folder_use::none : folder_use::saved_work);
+    leave_folder(step, folder_use::saved_work);
   if (tree) {
     run_checkpoint saved{{},
                          {},
@@ -181,7 +180,8 @@ void command_steps::on_checkpoint_stored(command_step& step,
   } else if (failure && !is_job_cancelled_) {
     report_unsaved(step, failure->message);
   } else if (has_no_files) {
-    report_unsaved(step, "the command has written none of its --resume files");
+    report_unsaved(step, "the command has written none of its --resume files; "
+                         "'--resume .' keeps all files");
   }
   advance(step);
 }

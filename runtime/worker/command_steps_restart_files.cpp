@@ -108,7 +108,7 @@ void command_steps::plan_last_copy(command_step& step,
   if (is_success())
     return;
   if (!is_stopped() && !how.stopped() && end_.reason() != proto::CONTINUED)
-    return leave_folder(step, folder_use::none); // It has failed by itself.
+    return keep_for_change(step, how); // It has failed by itself.
   is_orderly_ = !how.was_killed() && !how.exceeded_ram();
   if (!is_orderly_ && resume_period(spec_->exec()).count() == 0) {
     if (!is_killed_)
@@ -125,6 +125,13 @@ void command_steps::plan_last_copy(command_step& step,
     return;
   last_job_ = command_job::copy_stopped;
   cancel_job(step);
+}
+
+void command_steps::keep_for_change(command_step& step,
+                                    const proto::CommandExited& how) {
+  origin_.record.set_needs_change(true);
+  leave_folder(step, how.outlived_by() > 0 ? folder_use::none
+                                           : folder_use::saved_work);
 }
 
 void command_steps::leave_folder(command_step& step, folder_use use) {

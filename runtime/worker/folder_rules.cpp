@@ -3,7 +3,9 @@
 
 #include "runtime/worker/folder_rules.hpp"
 
+#include "runtime/files/file_paths.hpp"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
@@ -20,6 +22,14 @@ constexpr uint64_t min_free_bytes = uint64_t{1} << 20;
 
 uint64_t hash_command(const proto::TaskSpec& spec) {
   return stable_hash(spec.idempotency_key() + canonical_bytes(spec.exec())) | 1;
+}
+
+/// Returns whether an output is in a folder that was saved as a whole.
+bool is_in_restart_files(const proto::CheckpointInfo& x,
+                         const std::string& output) {
+  return std::ranges::any_of(x.resume(), [&](auto& y) {
+    return !has_wildcards(y) && is_selected(y, tidy_path(output));
+  });
 }
 
 } // namespace
@@ -47,7 +57,8 @@ outputs_missing_in(const proto::CheckpointInfo& x,
                    const proto::TaskFiles& files) {
   google::protobuf::RepeatedPtrField<std::string> out;
   for (auto& pattern : files.outputs())
-    if (std::ranges::count(x.outputs(), pattern) == 0)
+    if (std::ranges::count(x.outputs(), pattern) == 0
+        && !is_in_restart_files(x, pattern))
       *out.Add() = pattern;
   return out;
 }
@@ -86,17 +97,54 @@ bool may_keep_folder(const proto::TaskSpec& spec,
          && (!is_one_of_many || ran >= std::chrono::seconds{10});
 }
 
-bool is_folder_reusable(const proto::FolderRecord& x,
-                        const proto::TaskFiles& files) {
-  return !x.lacks_outputs()
-         || !std::ranges::equal(x.outputs(), files.outputs());
+proto::FolderRecord first_record_of(const proto::TaskSpec& spec) {
+  proto::FolderRecord out;
+  if (!spec.exec().folder().empty())
+    return out;
+  out.set_is_flat(!has_files(spec.exec()));
+  // Only a change makes a flat folder useful, so its id need not match any.
+  out.set_work_id(out.is_flat() ? 2 : work_id_of(spec));
+  if (out.is_flat())
+    return out;
+  auto& files = spec.exec().files();
+  *out.mutable_outputs() = files.outputs();
+  *out.mutable_began_with()->mutable_resume() = files.resume();
+  for (auto& tree : copied_trees(files))
+    out.mutable_began_with()->add_inputs(std::move(tree));
+  return out;
+}
+
+folder_part reusable_part(const proto::FolderRecord& x,
+                          const proto::ExecPayload& next,
+                          folder_relation relation) {
+  proto::TaskFiles old;
+  *old.mutable_outputs() = x.outputs();
+  *old.mutable_resume() = x.began_with().resume();
+  // A command that did not write an output must run again, unless the name of
+  // that output was corrected.
+  if (x.has_success() && relation.is_same_work)
+    return x.lacks_outputs()
+               && std::ranges::equal(x.outputs(), next.files().outputs())
+             ? folder_part::nothing
+             : folder_part::success;
+  auto follows_change
+    = relation.is_changed && (x.has_began_with() || x.is_flat());
+  auto is_wanted
+    = !x.needs_change()
+        ? relation.is_same_work || follows_change
+        : follows_change
+            && (renames_saved_files(old, next.files())
+                || (!x.is_saved() && resume_period(next).count() > 0));
+  return resumes(next) && is_wanted ? folder_part::restart_files
+                                    : folder_part::nothing;
 }
 
 void update_record_outputs(const proto::TaskFiles& files,
                            proto::FolderRecord& x) {
   proto::FolderRecord added;
   for (auto& pattern : files.outputs())
-    if (x.has_resumed() && std::ranges::count(x.outputs(), pattern) == 0)
+    if (x.has_resumed() && !is_in_restart_files(x.began_with(), pattern)
+        && std::ranges::count(x.outputs(), pattern) == 0)
       added.add_missing_outputs(pattern);
   if (x.has_success())
     add_folder_warnings(added, *x.mutable_success());

@@ -46,11 +46,24 @@ void add_folder_warnings(const proto::FolderRecord& x,
 /// files that are not outputs.
 bool may_keep_folder(const proto::TaskSpec& spec, std::chrono::nanoseconds ran);
 
-/// Returns whether an attempt with these *files* can reuse a folder. It cannot
-/// if the command failed to write an output and the outputs are unchanged: then
-/// the command must run again.
-bool is_folder_reusable(const proto::FolderRecord& x,
-                        const proto::TaskFiles& files);
+/// Returns the record with which the folder of an attempt begins.
+proto::FolderRecord first_record_of(const proto::TaskSpec& spec);
+
+/// What an attempt takes from the folder of an earlier one.
+enum class folder_part : uint8_t { nothing, restart_files, success };
+
+/// How an attempt relates to the earlier one whose folder it may use.
+struct folder_relation {
+  /// Both have the same command, inputs and variables.
+  bool is_same_work = false;
+
+  /// The task was changed after the earlier attempt began.
+  bool is_changed = false;
+};
+
+folder_part reusable_part(const proto::FolderRecord& x,
+                          const proto::ExecPayload& next,
+                          folder_relation relation);
 
 /// Updates the record of a folder for the outputs of the attempt that takes it
 /// over. If the command resumed from a checkpoint, a newly added output is

@@ -86,7 +86,7 @@ struct run_wrote_restart_files {};
 /// What a later attempt can use of a folder.
 enum class folder_use : uint8_t {
   none,
-  /// The folder has only work that is also in the file store.
+  /// The folder has no work for which a task should wait.
   saved_work,
   /// The folder has work that exists nowhere else.
   unsaved_work,

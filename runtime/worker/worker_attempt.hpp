@@ -125,6 +125,9 @@ public:
 
   /// The lowest attempt number whose folder may be taken over; 0 for none.
   uint32_t reusable_from = 0;
+
+  /// Attempts with a lower number began before the last change of the task.
+  uint32_t unchanged_from = 0;
   std::shared_ptr<const proto::TaskSpec> spec;
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.

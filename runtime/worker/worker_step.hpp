@@ -39,6 +39,9 @@ struct start_run {
   std::vector<proto::CheckpointHead> checkpoints;
   /// The earlier attempt whose folder it may take over; 0: none.
   uint32_t previous = 0;
+
+  /// The task was changed after the attempt *previous* began.
+  bool follows_change = false;
   /// The GPUs of the attempt; absent on a node that offers none.
   std::optional<std::vector<std::string>> devices;
   /// The attempt must stop by itself when the lease ends.

@@ -46,6 +46,11 @@ void describe_checkpoint(const exec_attempt& x, run_checkpoint& out) {
     *info.mutable_resume() = exec.files().resume();
     for (auto& tree : copied_trees(exec.files()))
       info.add_inputs(std::move(tree));
+    auto& record = x.steps.record();
+    *info.mutable_earlier_inputs() = record.began_with().earlier_inputs();
+    *info.mutable_warnings() = record.warnings();
+    for (auto& text : x.checkpoint_info.warnings())
+      record_warning(text, *info.mutable_warnings());
   }
 }
 
@@ -140,7 +145,9 @@ void exec_host_state::perform(exec_attempt& x,
 }
 
 void exec_host_state::perform(exec_attempt& x, command_actions::write_record&) {
-  write_record(x.start.folder, x.steps.record());
+  auto record = x.steps.record();
+  record.set_working_folder(working_folder_of(x.start));
+  write_record(x.start.folder, std::move(record));
 }
 
 void exec_host_state::perform(exec_attempt& x,

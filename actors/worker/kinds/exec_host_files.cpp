@@ -196,12 +196,13 @@ exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
   auto& spec = x.start.spec;
   switch (job) {
     case command_job::fetch_inputs:
-      return [from = file_origins{spec, x.start.checkpoints, x.steps.record(),
-                                  x.start.previous, x.start.previous_places,
-                                  x.start.strays_killed},
-              environment = preparation_of(x)](auto& how, auto& at, auto& out) {
-        return fetch_for_start(how, at, from, environment, out);
-      };
+      return
+        [from = file_origins{spec, x.start.checkpoints, x.steps.record(),
+                             x.start.previous, x.start.previous_places,
+                             x.start.strays_killed, x.start.follows_change},
+         environment = preparation_of(x)](auto& how, auto& at, auto& out) {
+          return fetch_for_start(how, at, from, environment, out);
+        };
     case command_job::store_checkpoint:
       return [from = x.large_checkpoint](auto& how, auto& at, auto& out) {
         return store_large_checkpoint(how, at, from, out);

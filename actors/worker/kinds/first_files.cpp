@@ -5,6 +5,9 @@
 
 #include "actors/worker/folder_record.hpp"
 #include "files/changed_inputs.hpp"
+#include "files/input_times.hpp"
+#include "files/placed_inputs.hpp"
+#include "files/unnamed_files.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/wall_clock.hpp"
@@ -18,103 +21,222 @@ namespace coppice {
 
 namespace {
 
-std::optional<proto::FolderRecord>
-find_usable_record(const file_origins& from) {
-  auto out = peek_record(from.previous_places, from.record.work_id());
-  if (!out)
-    out = peek_record(from.previous_places, older_work_id_of(*from.spec));
-  if (out)
-    out->set_work_id(from.record.work_id());
-  return out;
-}
+/// Fills a folder from one source after the other, until one of them works.
+class folder_filler {
+public:
+  folder_filler(const file_access& how, const attempt_context& at,
+                const file_origins& from, first_files& out)
+    : how_(how),
+      at_(at),
+      from_(from),
+      out_(out) {}
 
-/// Fetches the inputs that a checkpoint does not cover.
-result<> place_other_inputs(const file_access& how, const attempt_context& at,
-                            proto::TaskSpec& spec,
-                            const proto::CheckpointInfo& saved) {
-  return fetch_inputs(how, at, spec,
-                      covered_patterns(saved, spec.exec().files()));
-}
-
-/// Places a checkpoint from the store, with the current inputs in it.
-result<> place_checkpoint(const file_access& how, const attempt_context& at,
-                          const proto::CheckpointHead& x, first_files& out) {
-  if (x.tree().empty())
-    return ok();
-  std::vector<std::string> updated;
-  auto files
-    = read_updated_checkpoint(how, x, out.spec->exec().files(), updated);
-  auto done = files ? fetch_checkpoint(how, at, x.tree(), files.value())
-                    : files.error();
-  if (done && !updated.empty())
-    out.notes.push_back("new inputs replace their copies in the checkpoint: "
-                        + some_names(updated));
-  return done;
-}
-
-/// Places the files of the previous attempt.
-/// @returns Whether there were any. If not, the working folder is empty.
-result<bool> place_previous(const file_access& how, const attempt_context& at,
-                            const file_origins& from, first_files& out) {
-  auto record = out.has_strays ? std::nullopt : find_usable_record(from);
-  if (!record)
-    return false;
-  out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
-  auto done = complete_spec(how, *out.spec);
-  auto& files = out.spec->exec().files();
-  if (done && !is_folder_reusable(*record, files))
-    return false;
-  proto::CheckpointInfo moved;
-  *moved.mutable_outputs() = files.outputs();
-  if (done && !record->has_success())
-    done = place_other_inputs(how, at, *out.spec, moved);
-  if (!done)
-    return done.error();
-  if (record->has_success()
-        ? !take_working_folder(from.previous_places, at)
-        : !take_restart_files(from.previous_places, at, files)) {
-    remove_folder(at.working_folder);
-    return false;
+  result<> run() {
+    out_.spec = std::make_shared<proto::TaskSpec>(*from_.spec);
+    if (auto okay = complete_spec(how_, *out_.spec); !okay)
+      return okay;
+    auto inputs = resumes(out_.spec->exec())
+                    ? read_merged_manifest(how_, copied_trees(files()))
+                    : manifest{};
+    if (!inputs)
+      return inputs.error();
+    inputs_ = std::move(inputs.value());
+    auto has_previous = place_previous();
+    if (!has_previous)
+      return has_previous.error();
+    auto done = has_previous.value() ? ok() : place_stored();
+    if (done && resumes(out_.spec->exec()) && !record().has_success())
+      placed_inputs::record(at_, inputs_, overlaid_);
+    return done;
   }
-  record->clear_is_synced();
-  update_record_outputs(files, *record);
-  if (!record->has_success())
-    record->set_has_resumed(true);
-  out.origin.record = std::move(*record);
-  out.origin.taken_over.emplace().set_attempt(from.previous);
-  return true;
-}
 
-/// Fetches the inputs and the newest intact checkpoint. If no checkpoint is
-/// intact, the command starts from scratch.
-result<> place_stored(const file_access& how, const attempt_context& at,
-                      const file_origins& from, first_files& out) {
-  auto& heads = from.checkpoints;
-  for (size_t i = 0;; ++i) {
-    out.spec = std::make_shared<proto::TaskSpec>(*from.spec);
-    out.origin = {i > 0 && i == heads.size(), from.record};
-    out.origin.record.clear_missing_outputs();
-    out.origin.record.set_has_resumed(i < heads.size());
-    if (i == heads.size())
-      return fetch_inputs(how, at, *out.spec);
-    auto done = complete_spec(how, *out.spec);
-    if (done)
-      done = place_other_inputs(how, at, *out.spec, heads[i].info());
+private:
+  const proto::TaskFiles& files() const {
+    return out_.spec->exec().files();
+  }
+
+  proto::FolderRecord& record() {
+    return out_.origin.record;
+  }
+
+  void warn(const std::string& text) {
+    if (record_warning(text, *record().mutable_warnings()))
+      out_.notes.push_back("warning: " + text);
+  }
+
+  void note_updates(const std::vector<std::string>& paths) {
+    if (!paths.empty())
+      out_.notes.push_back("new inputs replace their copies in the checkpoint: "
+                           + some_names(paths));
+  }
+
+  /// Sets `began_with` for a folder that continues from *source*, and gives the
+  /// replaced inputs their times.
+  /// @param covered The patterns of the files that came from *source*.
+  result<> continue_from(const proto::CheckpointInfo& source,
+                         const path_patterns& covered,
+                         const std::vector<std::string>& updated) {
+    auto& own = *record().mutable_began_with()
+      = first_record_of(*out_.spec).began_with();
+    inherit_inputs(source, wall_clock_ms() * 1'000'000, own);
+    return set_input_times(how_, at_, own, [&](auto& path) {
+      return !is_covered_input(files(), covered, path)
+             || std::ranges::binary_search(updated, path);
+    });
+  }
+
+  // -- from the previous attempt ----------------------------------------------
+
+  /// @returns Whether it has left files. If not, the working folder is empty.
+  result<bool> place_previous() {
+    auto old = out_.has_strays || from_.record.work_id() == 0
+                 ? std::nullopt
+                 : peek_record(from_.previous_places);
+    if (!old)
+      return false;
+    auto is_same_work = old->work_id() == from_.record.work_id()
+                        || old->work_id() == older_work_id_of(*from_.spec);
+    auto part = reusable_part(*old, out_.spec->exec(),
+                              {is_same_work, from_.follows_change});
+    if (part == folder_part::nothing)
+      return false;
+    record() = *old;
+    record().set_work_id(from_.record.work_id());
+    record().set_is_saved(old->is_saved() && !from_.follows_change);
+    record().clear_is_synced();
+    update_record_outputs(files(), record());
+    auto is_taken = part == folder_part::success
+                      ? take_working_folder(from_.previous_places, at_)
+                      : place_restart_files(*old);
+    if (is_taken && is_taken.value())
+      out_.origin.taken_over.emplace().set_attempt(from_.previous);
+    else if (is_taken)
+      remove_folder(at_.working_folder);
+    return is_taken;
+  }
+
+  /// Fetches the inputs that the old folder cannot supply. That comes first, so
+  /// that a failed transfer leaves the old folder whole.
+  result<input_versions> fetch_new_inputs(const proto::CheckpointInfo& old) {
+    auto before
+      = read_merged_manifest(how_, {old.inputs().begin(), old.inputs().end()});
+    if (!before)
+      return before.error();
+    input_versions out{std::move(before.value()), inputs_};
+    auto covered = saved_patterns(files());
+    manifest replaced;
+    for (auto& path : changed_paths(out))
+      if (auto* x = find_entry(inputs_, path);
+          x && is_covered_input(files(), covered, path))
+        replaced.push_back(*x);
+    auto done = fetch_inputs(how_, at_, *out_.spec, covered);
+    if (done && !replaced.empty())
+      done = fetch_into_work(how_, at_, replaced);
+    if (!done)
+      return done.error();
+    return out;
+  }
+
+  result<bool> place_restart_files(const proto::FolderRecord& old) {
+    // The folder of an older worker is used only if the inputs are the same.
+    auto& source = (old.has_began_with() || old.is_flat() ? old : from_.record)
+                     .began_with();
+    auto inputs = fetch_new_inputs(source);
+    if (!inputs)
+      return inputs.error();
+    auto changed = changed_paths(inputs.value());
+    if (auto done = continue_from(source, saved_patterns(files()),
+                                  {changed.begin(), changed.end()});
+        !done)
+      return done.error();
+    auto taken = take_restart_files(from_.previous_places, at_, files(),
+                                    inputs.value(), how_.cache.get());
+    auto number = std::to_string(from_.previous);
+    if (!taken.inputs.conflicts.empty())
+      out_.notes.push_back(
+        "warning: it does not use the files of attempt " + number
+        + ": both the command and the new input have changed "
+        + some_names(taken.inputs.conflicts));
+    if (!taken.left_behind.empty())
+      warn(
+        left_behind_warning({at_.key.task, from_.previous}, taken.left_behind));
+    if (!taken.is_complete)
+      return false;
+    note_updates(taken.inputs.updated);
+    overlaid_ = std::move(taken.overlaid);
+    record().set_has_resumed(true);
+    record().clear_success();
+    record().clear_needs_change();
+    record().clear_is_flat();
+    return true;
+  }
+
+  // -- from the store ---------------------------------------------------------
+
+  /// Fetches the inputs and the newest intact checkpoint. If no checkpoint is
+  /// intact, the command starts from scratch.
+  result<> place_stored() {
+    auto& heads = from_.checkpoints;
+    for (size_t i = 0;; ++i) {
+      out_.origin = {i > 0 && i == heads.size(), from_.record};
+      record().clear_missing_outputs();
+      record().set_has_resumed(i < heads.size());
+      overlaid_.clear();
+      if (i == heads.size())
+        return fetch_inputs(how_, at_, *out_.spec);
+      auto& info = heads[i].info();
+      auto done
+        = fetch_inputs(how_, at_, *out_.spec, covered_patterns(info, files()));
+      if (!done)
+        return done;
+      *record().mutable_missing_outputs() = outputs_missing_in(info, files());
+      done = heads[i].tree().empty() ? ok() : place_checkpoint(heads[i]);
+      if (done || may_pass(done.error()) || is_input_conflict(done.error()))
+        return done;
+      remove_folder(resumes(from_.spec->exec())
+                      ? at_.working_folder
+                      : at_.folder / checkpoint_entry);
+      out_.notes.push_back(
+        (i + 1 < heads.size()
+           ? "it resumes from its second-to-last checkpoint: "
+           : "it starts without its checkpoint: ")
+        + done.error().message);
+    }
+  }
+
+  /// Places a checkpoint from the store, with the current inputs in it.
+  result<> place_checkpoint(const proto::CheckpointHead& x) {
+    std::vector<std::string> updated;
+    auto entries = read_updated_checkpoint(how_, x, files(), updated);
+    auto done = entries ? fetch_checkpoint(how_, at_, x.tree(), entries.value())
+                        : entries.error();
+    if (done && !x.info().resume().empty())
+      done
+        = continue_from(x.info(), covered_patterns(x.info(), files()), updated);
     if (!done)
       return done;
-    *out.origin.record.mutable_missing_outputs()
-      = outputs_missing_in(heads[i].info(), out.spec->exec().files());
-    done = place_checkpoint(how, at, heads[i], out);
-    if (done || may_pass(done.error()) || is_input_conflict(done.error()))
-      return done;
-    remove_folder(resumes(from.spec->exec()) ? at.working_folder
-                                             : at.folder / checkpoint_entry);
-    out.notes.push_back((i + 1 < heads.size()
-                           ? "it resumes from its second-to-last checkpoint: "
-                           : "it starts without its checkpoint: ")
-                        + done.error().message);
+    note_updates(updated);
+    for (auto& entry : entries.value()) {
+      auto path = path_in_work(entry.path());
+      if (auto* input = find_entry(inputs_, path);
+          !input || !std::ranges::equal(input->chunks(), entry.chunks()))
+        overlaid_.insert(std::move(path));
+    }
+    for (auto& text : x.info().warnings())
+      warn(text);
+    return ok();
   }
-}
+
+  const file_access& how_;
+  const attempt_context& at_;
+  const file_origins& from_;
+  first_files& out_;
+
+  /// Only with `--resume`: the copied inputs, and the paths at which the
+  /// command's own files have been placed.
+  manifest inputs_;
+  std::set<std::string> overlaid_;
+};
 
 /// Compares the restart files with what the store has, and prepares to save
 /// them.
@@ -149,12 +271,7 @@ result<first_files> place_first_files(const file_access& how,
   out.has_strays = from.strays_killed.valid()
                    && from.strays_killed.wait_for(max_kill_time)
                         != std::future_status::ready;
-  auto has_previous = place_previous(how, at, from, out);
-  if (!has_previous)
-    return has_previous.error();
-  if (auto done
-      = has_previous.value() ? ok() : place_stored(how, at, from, out);
-      !done)
+  if (auto done = folder_filler{how, at, from, out}.run(); !done)
     return done.error();
   auto& record = out.origin.record;
   auto number = std::to_string(from.previous);
@@ -170,6 +287,9 @@ result<first_files> place_first_files(const file_access& how,
   }
   record.set_working_folder(at.working_folder);
   *record.mutable_outputs() = out.spec->exec().files().outputs();
+  if (record.has_began_with())
+    *record.mutable_began_with()->mutable_resume()
+      = out.spec->exec().files().resume();
   write_record(at.folder, record);
   return out;
 }

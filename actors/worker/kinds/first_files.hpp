@@ -28,6 +28,9 @@ struct file_origins {
   previous_folder previous_places{};
   /// If valid, ready once no process of an earlier incarnation is left.
   std::shared_future<void> strays_killed{};
+
+  /// The task was changed after the attempt *previous* began.
+  bool follows_change = false;
 };
 
 /// Describes what `place_first_files` has put into the folder of a command.
