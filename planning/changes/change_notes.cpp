@@ -66,13 +66,17 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
       && !after.exec().script().empty())
     out.emplace_back("the words after -- are passed as arguments to the task's "
                      "script; --script '' removes the script");
-  if (is_running && request.now() && !x.row.has_job() && !resumes(x.spec.exec())
+  if (is_running && request.now() && !x.row.has_job() && !resumes(after.exec())
       && (!later.empty() || has_newer_spec(view, x.id)))
     out.emplace_back(get_checkpoint(view, x.id)
                        ? "the restart waits for the command's next checkpoint; "
                          "'coppice explain' shows whether it is still waiting"
                        : "it has neither --resume nor a checkpoint so far, so "
                          "a restart may begin from scratch");
+  if (x.row.attempt() > 0 && !request.fresh()
+      && renames_saved_files(x.spec.exec().files(), after.exec().files()))
+    out.emplace_back("the next attempt takes the newly named files from the "
+                     "folder of the last one, if its node still has that");
   if (!later.empty() && !job.flow() && job.succeeded() > 0)
     out.push_back("the pieces that have succeeded do not run again: "
                   + std::to_string(job.succeeded()));

@@ -18,6 +18,7 @@
 #include "storage/query/late_pieces.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/time_util.h>
 
@@ -65,7 +66,8 @@ std::string why_not_allowed(const table_view& view,
   if (request.now() && !x.spec.has_exec())
     return "is not a command, so --now cannot restart it";
   if (request.now() && has("resume") && !has("input")
-      && row.state() == proto::LEASED && !resumes(x.spec.exec()))
+      && row.state() == proto::LEASED && !resumes(x.spec.exec())
+      && get_format(view) < lasting_changes_format)
     return "runs without --resume, so a restart would lose its files; fetch "
            "them with 'coppice get "
            + to_string(x.id) + " --attempt=last', and add them with --input";

@@ -222,7 +222,7 @@ std::string describe_node_rule(const table_view& view, const task_id& id,
   auto node = get_node(view, x.node()).value_or(proto::NodeRow{}).name();
   if (x.is_wanted())
     return "it waits for node " + node
-           + ", which has the files of its finished command";
+           + ", which has the files of its last attempt";
   const std::chrono::milliseconds left{x.until_ms() - get_time(view).state_ms};
   auto last = get_attempt(view, id, row.attempt()).value_or(proto::Attempt{});
   last.clear_node();

@@ -178,6 +178,7 @@ void change_task(context ctx, const change_item& x) {
       && changed.original_spec().empty())
     changed.set_original_spec(std::string{get_spec(ctx.view, id).value_or("")});
   *changed.mutable_needs() = needs_of(ctx, x.task());
+  note_renamed_files(ctx, id, x.task().spec(), changed);
   put_change(ctx.view, id, changed);
   index_names(ctx, id, *row, get_spec(ctx.view, id).value_or(""), -1);
   index_names(ctx, id, *row, x.task().spec(), 1);

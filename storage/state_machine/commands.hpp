@@ -530,8 +530,18 @@ void avoid_failing_node(context ctx, const task_id& id, proto::TaskRow& row,
                         const proto::FinishCommand::Item& item,
                         std::chrono::milliseconds total_timeout);
 
-/// Binds a task to the node on which its command has succeeded, if the next
-/// attempt may be able to store the outputs from there.
+/// Sets `renamed_ms` in *out* if *spec* names other files than the stored one.
+void note_renamed_files(context ctx, const task_id& id, std::string_view spec,
+                        proto::ChangeRow& out);
+
+/// Binds a task to the node of the attempt *last*, if only its folder has files
+/// that a change has named.
+void prefer_node_with_named_files(context ctx, const task_id& id,
+                                  proto::TaskRow& row,
+                                  const proto::Attempt& last);
+
+/// Does the same for the latest attempt, and also if its command has succeeded,
+/// and the next attempt may be able to store the outputs from there.
 void prefer_node_with_outputs(context ctx, const task_id& id,
                               proto::TaskRow& row);
 

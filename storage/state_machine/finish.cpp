@@ -436,6 +436,7 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
       record_takeover(ctx, id, item.taken_over(), attempt);
   }
   if (outcome == proto::FAILED) {
+    prefer_node_with_named_files(ctx, id, row, attempt);
     follow_restart(ctx, id, row, item);
   } else {
     // Each of these has started, or it would not have come this far.

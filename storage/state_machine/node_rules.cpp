@@ -7,7 +7,9 @@
 
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/task/retry_policy.hpp"
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
@@ -53,6 +55,14 @@ void begin_node_rule(context ctx, const task_id& id, proto::TaskRow& row,
   put_listed(ctx.view, task_list::node_rules, id);
 }
 
+void bind_to_node(context ctx, const task_id& id, proto::TaskRow& row,
+                  const std::string& node) {
+  proto::NodeRule rule;
+  rule.set_is_wanted(true);
+  rule.set_until_ms(ctx.now_ms + max_node_rule_wait.count());
+  begin_node_rule(ctx, id, row, node, std::move(rule));
+}
+
 /// Returns when the task first failed on *node*; `nullopt` if a try has failed
 /// on another node.
 std::optional<int64_t> first_failure_on(context ctx, const task_id& id,
@@ -96,12 +106,42 @@ void avoid_failing_node(context ctx, const task_id& id, proto::TaskRow& row,
     begin_node_rule(ctx, id, row, item.reporter(), std::move(rule));
 }
 
+void note_renamed_files(context ctx, const task_id& id, std::string_view spec,
+                        proto::ChangeRow& out) {
+  proto::TaskSpec before;
+  proto::TaskSpec after;
+  if (get_format(ctx.view) >= lasting_changes_format
+      && parse_message(before, get_spec(ctx.view, id).value_or(""))
+      && parse_message(after, spec)
+      && renames_saved_files(before.exec().files(), after.exec().files()))
+    out.set_renamed_ms(ctx.date_ms);
+}
+
+void prefer_node_with_named_files(context ctx, const task_id& id,
+                                  proto::TaskRow& row,
+                                  const proto::Attempt& last) {
+  if (last.number() > row.outdated_until())
+    return;
+  for (auto why : {proto::NODE_DRAINED, proto::NODE_GONE, proto::LEASE_EXPIRED,
+                   proto::NEVER_STARTED, proto::REFUSED_BY_NODE})
+    if (last.reason() == why)
+      return;
+  auto renamed_ms = std::max(
+    get_change(ctx.view, id).renamed_ms(),
+    is_piece(row) ? get_change(ctx.view, job_of(id, row)).renamed_ms() : 0);
+  if (renamed_ms != 0 && renamed_ms >= last.leased_ms()
+      && last.number() >= first_reusable_attempt(ctx.view, id, row))
+    bind_to_node(ctx, id, row, last.node());
+}
+
 void prefer_node_with_outputs(context ctx, const task_id& id,
                               proto::TaskRow& row) {
   if (row.has_job() || row.attempt() == 0
       || get_format(ctx.view) < changes_format)
     return;
   auto last = get_attempt(ctx.view, id, row.attempt());
+  if (last)
+    prefer_node_with_named_files(ctx, id, row, *last);
   if (!last || !last->has_unsaved_work()
       || last->number() < first_reusable_attempt(ctx.view, id, row))
     return;
@@ -113,10 +153,7 @@ void prefer_node_with_outputs(context ctx, const task_id& id,
       && !(code == "missing_output"
            && get_change(ctx.view, owner).has_other_outputs()))
     return;
-  proto::NodeRule rule;
-  rule.set_is_wanted(true);
-  rule.set_until_ms(ctx.now_ms + max_node_rule_wait.count());
-  begin_node_rule(ctx, id, row, last->node(), std::move(rule));
+  bind_to_node(ctx, id, row, last->node());
 }
 
 void end_node_rule(context ctx, const task_id& id, proto::TaskRow& row) {

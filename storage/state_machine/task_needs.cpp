@@ -170,6 +170,7 @@ void continue_with_spec(context ctx, const task_id& id, proto::TaskRow& row,
     if (!has_same_outputs(*old, x.spec()))
       changed.set_has_other_outputs(true);
     *changed.mutable_needs() = needs_of(ctx, x);
+    note_renamed_files(ctx, id, x.spec(), changed);
     put_change(ctx.view, id, changed);
     // A new priority may come from the run, and does not correct the job.
     auto is_correction = get_format(ctx.view) < kept_changes_format

@@ -59,6 +59,33 @@ exit_code send_files(context& ctx, local_inputs& files,
   return code;
 }
 
+/// Returns a warning if a change names files whose folder cannot be read.
+std::string check_old_folder(context& ctx, const proto::ChangeRequest& x) {
+  if (x.fresh()
+      || (!changes_option(x.change(), "resume")
+          && !changes_option(x.change(), "output")))
+    return {};
+  proto::Request request;
+  request.mutable_get()->add_ids(x.id());
+  request.mutable_get()->set_full(true);
+  auto reply = ctx.cluster().ask(request);
+  auto task = reply ? only_task(reply.value(), x.id()) : reply.error();
+  if (!task || task.value().attempts().empty() || task.value().has_pieces()
+      || task.value().state() == proto::LEASED)
+    return {};
+  auto& before = task.value().spec();
+  auto after = before;
+  apply_change(x.change(), after);
+  if (!renames_saved_files(before.exec().files(), after.exec().files()))
+    return {};
+  request.mutable_folder()->set_id(x.id());
+  auto folder = ctx.cluster().ask(std::move(request));
+  if (folder && !folder.value().has_error())
+    return {};
+  return "warning: the next attempt may start without the newly named files: "
+         + (folder ? folder.value().error().message() : folder.error().message);
+}
+
 void print_change(context& ctx, const proto::ChangeRequest& request,
                   const proto::ChangeReply& x) {
   auto what = x.what().empty() ? std::string{} : ": " + printable(x.what());
@@ -82,6 +109,7 @@ exit_code change_options(context& ctx, const proto::ChangeRequest& what,
     x.set_key(make_idempotency_key());
     x.set_id(id);
     proto::Reply reply;
+    auto warning = check_old_folder(ctx, x);
     auto own = send_files(ctx, files, x);
     if (own != exit_code::success || !ctx.ask(request, reply, own)) {
       if (own != exit_code::refused)
@@ -89,6 +117,8 @@ exit_code change_options(context& ctx, const proto::ChangeRequest& what,
       code = own;
       continue;
     }
+    if (!warning.empty())
+      reply.mutable_change()->add_notes(warning);
     if (json)
       ctx.out << to_json(reply.change()) << std::endl;
     else
