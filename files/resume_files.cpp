@@ -158,6 +158,21 @@ resume_files::saved resume_files::save_ended(const file_access& how) {
   });
 }
 
+resume_files::saved resume_files::save_failed(const file_access& how) {
+  outputs_failure_.clear();
+  auto read = read_inputs(how);
+  auto found = read ? scan(true) : read.error();
+  if (found && !is_worth_saving(found.value(), false))
+    return {std::nullopt};
+  auto out = found ? store(how, std::move(found.value()), true) : found.error();
+  // A full store must not hold up the report of the failure.
+  if (!out && out.error().code == ec::storage_failure)
+    out.error().code = ec::invalid_argument;
+  if (out && out.value())
+    out.value()->info.set_is_failure_copy(true);
+  return out;
+}
+
 resume_files::saved
 resume_files::save_what_fits(const file_access& how,
                              const std::function<saved(bool)>& save) {

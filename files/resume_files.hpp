@@ -54,6 +54,10 @@ public:
   /// Saves what a command has left, unless it has changed nothing.
   saved save_ended(const file_access& how);
 
+  /// Saves what a command has left that failed by itself, if its restart files
+  /// have changed. Unlike the other saves, this never leaves out the outputs.
+  saved save_failed(const file_access& how);
+
   /// Returns why the last save has left out the outputs; empty if it has not.
   const std::string& outputs_failure() const {
     return outputs_failure_;

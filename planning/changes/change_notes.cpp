@@ -8,6 +8,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/failure_copies.hpp"
 #include "storage/rows/spec_reader.hpp"
 
 namespace coppice {
@@ -77,6 +78,9 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
       && renames_saved_files(x.spec.exec().files(), after.exec().files()))
     out.emplace_back("the next attempt takes the newly named files from the "
                      "folder of the last one, if its node still has that");
+  if (auto text = warn_of_failure_copy(view, x.id);
+      !text.empty() && request.retry() && !request.fresh())
+    out.push_back("warning: " + text);
   if (!later.empty() && !job.flow() && job.succeeded() > 0)
     out.push_back("the pieces that have succeeded do not run again: "
                   + std::to_string(job.succeeded()));

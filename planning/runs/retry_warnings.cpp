@@ -9,6 +9,7 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/trigger/run_renewal.hpp"
+#include "storage/rows/failure_copies.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -192,6 +193,10 @@ std::string warn_of_retry(const table_view& view,
   auto all = warn_of_new_definition(view, run, x);
   for (auto& text : warn_of_rerun_jobs(view, run, x))
     all.push_back(std::move(text));
+  for (auto& id : x.ids())
+    if (auto text = warn_of_failure_copy(view, to_attempt_key(id, 0).task);
+        !text.empty() && !x.fresh())
+      all.push_back(std::move(text));
   std::string out;
   for (size_t i = 0; i < std::min(all.size(), max_described_jobs); ++i)
     out += (i > 0 ? ". " : "") + all[i];

@@ -223,6 +223,8 @@ void attempt_runner::start(worker_step& step, const worker_attempt& x,
   what.key = x.key;
   what.spec = x.spec;
   what.is_exclusive = x.exclusive;
+  // Both came with the same format.
+  what.saves_failures = options_.limits.are_delegated();
   if (options_.kinds_with_folder.contains(x.spec->kind()))
     pending_cleanups_.emplace(x.key, remains{what.launch_id});
   if (x.adoptable)

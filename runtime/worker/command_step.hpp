@@ -32,6 +32,8 @@ enum class command_job : uint8_t {
   copy_running,
   /// Copies the restart files that a stopped command has left.
   copy_stopped,
+  /// Copies those of a command that has failed by itself.
+  copy_failed,
   store_outputs,
 };
 

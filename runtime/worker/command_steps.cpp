@@ -24,6 +24,7 @@ command_steps::command_steps(const worker_actions::start_run& start,
     holds_exits_(holds_exits),
     is_adopted_(start.is_adopted),
     has_previous_folder_(start.previous > 0 && has_files(spec_->exec())),
+    saves_failures_(start.saves_failures),
     has_stored_checkpoint_(!start.checkpoints.empty()
                            && !start.checkpoints[0].tree().empty()),
     stop_(start.stop) {

@@ -101,6 +101,12 @@ public:
   void on_exit(command_step& step, const proto::CommandExited& how,
                bool saw_oom_kill);
 
+  /// The disk is full at the exit of the process, so its files may be cut
+  /// short.
+  void on_disk_full() {
+    is_disk_full_ = true;
+  }
+
   /// Handles the result of the action `poll_files`.
   /// @param busy The restart files that have changed or are open for writing.
   void on_files_polled(command_step& step,
@@ -131,7 +137,7 @@ public:
                           const std::vector<std::string>& problems,
                           bool is_large);
 
-  /// Handles the end of `store_checkpoint`, `copy_running` or `copy_stopped`.
+  /// Handles the end of `store_checkpoint`, or of a copy.
   /// @param tree Absent if there was nothing new.
   /// @param omits_outputs The outputs could not be stored with the restart
   /// files.
@@ -224,6 +230,9 @@ private:
   /// with the EXECUTOR.
   void leave_folder(command_step& step, folder_use use);
 
+  /// Does the same for a command that has failed by itself.
+  void plan_failure_copy(command_step& step, const proto::CommandExited& how);
+
   /// Leaves the folder for an attempt that follows a change of the task, such
   /// as a corrected `--resume`.
   void keep_for_change(command_step& step, const proto::CommandExited& how);
@@ -273,6 +282,9 @@ private:
 
   bool has_previous_folder_;
 
+  /// The restart files are saved if the command fails by itself.
+  bool saves_failures_;
+
   /// The command resumes from a checkpoint in the file store.
   bool has_stored_checkpoint_;
 
@@ -282,6 +294,7 @@ private:
 
   /// The process has ended without being killed.
   bool is_orderly_ = false;
+  bool is_disk_full_ = false;
 
   command_phase phase_ = command_phase::fetching;
 
@@ -289,7 +302,7 @@ private:
 
   bool is_job_cancelled_ = false;
 
-  /// `copy_stopped` or `store_outputs`, if that is left to do before the end.
+  /// The last copy or `store_outputs`, if that is left to do before the end.
   command_job last_job_ = command_job::none;
 
   /// The source of the checkpoint that has not been read yet, and of the one

@@ -22,7 +22,7 @@ constexpr std::chrono::seconds check_fit_delay{2};
 
 bool stores_checkpoint(command_job x) {
   return x == command_job::store_checkpoint || x == command_job::copy_running
-         || x == command_job::copy_stopped;
+         || x == command_job::copy_stopped || x == command_job::copy_failed;
 }
 
 } // namespace
@@ -162,6 +162,11 @@ void command_steps::on_checkpoint_stored(command_step& step,
                                          const std::optional<error>& failure,
                                          bool omits_outputs) {
   auto is_last_copy = job_ == command_job::copy_stopped;
+  if (job_ == command_job::copy_failed && failure
+      && folder_ != folder_use::none) {
+    origin_.record.set_is_saved(false);
+    step.add(command_actions::write_record{});
+  }
   end_transfer(step);
   if (copies_)
     copies_->record(step.now, tree.has_value(), failure);

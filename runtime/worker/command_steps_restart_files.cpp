@@ -108,7 +108,7 @@ void command_steps::plan_last_copy(command_step& step,
   if (is_success())
     return;
   if (!is_stopped() && !how.stopped() && end_.reason() != proto::CONTINUED)
-    return keep_for_change(step, how); // It has failed by itself.
+    return plan_failure_copy(step, how);
   is_orderly_ = !how.was_killed() && !how.exceeded_ram();
   if (!is_orderly_ && resume_period(spec_->exec()).count() == 0) {
     if (!is_killed_)
@@ -127,11 +127,19 @@ void command_steps::plan_last_copy(command_step& step,
   cancel_job(step);
 }
 
+void command_steps::plan_failure_copy(command_step& step,
+                                      const proto::CommandExited& how) {
+  keep_for_change(step, how);
+  if (saves_failures_ && !is_disk_full_)
+    last_job_ = command_job::copy_failed;
+}
+
 void command_steps::keep_for_change(command_step& step,
                                     const proto::CommandExited& how) {
   origin_.record.set_needs_change(true);
-  leave_folder(step, how.outlived_by() > 0 ? folder_use::none
-                                           : folder_use::saved_work);
+  leave_folder(step, how.outlived_by() > 0 || is_disk_full_
+                       ? folder_use::none
+                       : folder_use::saved_work);
 }
 
 void command_steps::leave_folder(command_step& step, folder_use use) {

@@ -42,6 +42,9 @@ struct start_run {
 
   /// The task was changed after the attempt *previous* began.
   bool follows_change = false;
+
+  /// The managers can keep a `FailureCopy`.
+  bool saves_failures = false;
   /// The GPUs of the attempt; absent on a node that offers none.
   std::optional<std::vector<std::string>> devices;
   /// The attempt must stop by itself when the lease ends.

@@ -4,6 +4,7 @@
 #include "storage/query/checkpoint_query.hpp"
 
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/failure_copies.hpp"
 #include "storage/rows/file_rows.hpp"
 
 #include <algorithm>
@@ -29,6 +30,8 @@ std::vector<kept_checkpoint> checkpoints_of(const table_view& view,
     if (head->has_before())
       out.push_back({head->before(), {}});
   }
+  if (auto copy = get_failure_copy(view, id))
+    out.push_back({copy->head(), {}, !out.empty()});
   // Removing the outputs also frees the tree of a discarded checkpoint.
   if (auto x = get_change(view, id);
       x.has_discarded()

@@ -11,6 +11,7 @@
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
+#include "storage/rows/failure_copies.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -142,9 +143,9 @@ proto::FileMarksReply list_marks(const table_view& view,
     return out;
   }
   for_each_task_files(view, x.after(), [&](auto key, auto& row) {
-    std::vector trees{row.outputs().id(), row.checkpoint(),
-                      row.next_checkpoint(), row.checkpoint_before(),
-                      row.checkpoint_discarded()};
+    std::vector trees{row.outputs().id(),         row.checkpoint(),
+                      row.next_checkpoint(),      row.checkpoint_before(),
+                      row.checkpoint_discarded(), row.failure_tree()};
     trees.insert(trees.end(), row.inputs().begin(), row.inputs().end());
     return add(key, row.ByteSizeLong(), trees);
   });
@@ -171,6 +172,8 @@ result<proto::OutputsReply> find_outputs(const table_view& view,
   if (auto saved = get_checkpoint(view, id.value());
       saved && !saved->tree().empty())
     out.set_checkpoint_bytes(saved->size() + saved->before().size());
+  if (auto copy = get_failure_copy(view, id.value()))
+    out.set_checkpoint_bytes(out.checkpoint_bytes() + copy->head().size());
   if (!row->has_job() || row->state() == proto::SKIPPED)
     return out;
   if (out.has_pieces() && get_change(view, id.value()).has_other_outputs()) {

@@ -61,6 +61,8 @@ void erase_checkpoint(table_view& view, const task_id& id) {
     row.clear_checkpoint();
     row.clear_next_checkpoint();
     row.clear_checkpoint_before();
+    row.clear_failure_copy();
+    row.clear_failure_tree();
   });
 }
 

@@ -60,9 +60,10 @@ int64_t work_in(context ctx, const task_id& id,
 
 /// Counts a failure against the current checkpoint, and swaps it with the
 /// task's other checkpoint if that one is more likely to work.
+/// @param only_counts The next attempt starts from a failure copy.
 /// @returns Whether the task has fallen back to the older one.
 bool blame_checkpoint(context ctx, const task_id& id, proto::TaskRow& row,
-                      proto::CheckpointHead head) {
+                      proto::CheckpointHead head, bool only_counts) {
   auto next = head.before();
   if (get_format(ctx.view) < offers_format) {
     put_checkpoint(ctx.view, id, next);
@@ -72,7 +73,8 @@ bool blame_checkpoint(context ctx, const task_id& id, proto::TaskRow& row,
   // elsewhere. The same holds once the older checkpoint has failed, too.
   auto is_trusted = head.info().is_orderly() || next.is_fallback();
   head.set_failures(head.failures() + 1);
-  if (!head.is_fallback() && is_trusted && head.failures() < 2) {
+  if (only_counts
+      || (!head.is_fallback() && is_trusted && head.failures() < 2)) {
     put_checkpoint(ctx.view, id, head);
     return false;
   }
@@ -145,9 +147,20 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
   // Uses dates, because commands keep running while there is no leader.
   auto safe_ms
     = std::max(lease_date_of(row), has_saved ? written_ms_of(*head) : 0);
-  if (head && head->has_before() && !has_progress && may_blame_checkpoint(out)
-      && !item.taken_over().is_ahead() && !is_disks_fault(ctx, row, item)
-      && blame_checkpoint(ctx, id, row, *head)) {
+  auto has_failed_itself
+    = may_blame_checkpoint(out) && !is_disks_fault(ctx, row, item);
+  auto copy
+    = has_failed_itself ? count_failure_for_copy(ctx, id, row) : std::nullopt;
+  auto continues = copy && copy->head().attempt() == row.attempt()
+                   && !copy->is_suspect() && !copy->head().info().needs_retry();
+  if (continues)
+    safe_ms = std::max(safe_ms, written_ms_of(copy->head()));
+  // A failure from a copy says nothing about a checkpoint that has never
+  // failed.
+  if (head && head->has_before() && !has_progress && has_failed_itself
+      && !item.taken_over().is_ahead()
+      && !(copy && copy->is_in_use() && head->failures() == 0)
+      && blame_checkpoint(ctx, id, row, *head, continues)) {
     out.set_fell_back(true);
     safe_ms -= work_in(ctx, id, *head);
   }

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/files/file_object.hpp"
+#include "storage/rows/failure_copies.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -87,6 +88,23 @@ void succeed_checkpoint(context ctx, const task_id& id, bool keeps_last,
   }
 }
 
+/// If *head* has the restart files of the copy that its attempt started from,
+/// it is no progress, and only replaces that copy.
+bool repeats_failure_copy(context ctx, const task_id& id,
+                          proto::CheckpointHead& head) {
+  auto x = get_failure_copy(ctx.view, id);
+  if (!x || !x->is_in_use()
+      || x->head().info().digest() != head.info().digest())
+    return false;
+  auto& own = *x->mutable_head();
+  head.set_attempt(own.attempt());
+  head.mutable_info()->set_is_failure_copy(true);
+  head.mutable_info()->set_needs_retry(own.info().needs_retry());
+  own = head;
+  put_failure_copy(ctx.view, id, *x);
+  return true;
+}
+
 /// Makes the checkpoint that *command* ends the current one.
 void make_current(context ctx, const task_id& id,
                   const proto::CheckpointCommand& command) {
@@ -109,8 +127,15 @@ void make_current(context ctx, const task_id& id,
     else
       info.clear_written_ms();
   }
+  if (head.info().is_failure_copy()
+      && get_format(ctx.view) >= lasting_changes_format)
+    return add_failure_copy(ctx, id, std::move(head));
+  if (repeats_failure_copy(ctx, id, head))
+    return;
   if (get_format(ctx.view) >= resume_format)
     succeed_checkpoint(ctx, id, command.keeps_last(), head);
+  if (head.is_progress())
+    erase_failure_copy(ctx.view, id);
   put_checkpoint(ctx.view, id, head);
   erase_chunks(ctx.view, id,
                [&](const checkpoint_name& x) { return x != name; });

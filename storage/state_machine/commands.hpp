@@ -521,6 +521,25 @@ void add_input_trees(context ctx, const task_id& id,
 void continue_with_spec(context ctx, const task_id& id, proto::TaskRow& row,
                         const proto::SubmitCommand::Item& x);
 
+// -- copies after a failure (failure_copies.cpp)
+// -------------------------------
+
+/// Keeps the files that the current attempt has left, unless the task has a
+/// copy with more work.
+void add_failure_copy(context ctx, const task_id& id,
+                      proto::CheckpointHead head);
+
+/// Records that the current attempt has failed by itself.
+/// @returns The task's copy, if it has one.
+std::optional<proto::FailureCopy>
+count_failure_for_copy(context ctx, const task_id& id,
+                       const proto::TaskRow& row);
+
+/// Decides what the attempt that has just been leased starts from. A copy has
+/// the task's checkpoint as its `before`.
+std::optional<proto::CheckpointHead>
+choose_checkpoint(context ctx, const task_id& id, const proto::TaskRow& row);
+
 // -- rules for the next node (node_rules.cpp) ---------------------------------
 // The task must be in no queue, and hold no lease.
 

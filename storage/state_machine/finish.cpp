@@ -6,6 +6,7 @@
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/rows/failure_copies.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
@@ -453,6 +454,8 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
     attempt.mutable_output()->set_data(item.output().data());
   }
   put_attempt(ctx.view, id, attempt);
+  if (row.state() == proto::SUCCEEDED && row.attempt() > 1)
+    erase_failure_copy(ctx.view, id);
   sweep_checkpoints(ctx, id, row.state() == proto::SUCCEEDED);
   store_task(ctx, id, row);
   out.set_state(row.state());

@@ -44,11 +44,14 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
   // The first attempt of a task has no checkpoint to resume from.
   if (row->attempt() == 1)
     return;
-  if (auto head = get_checkpoint(ctx.view, id))
+  if (auto head = choose_checkpoint(ctx, id, *row))
     *out.mutable_checkpoint() = std::move(*head);
   if (get_format(ctx.view) < offers_format)
     return;
   auto first = first_reusable_attempt(ctx.view, id, *row);
+  // Older folders are behind a failure copy, unless their work was accepted.
+  if (!item.has_offer())
+    first = std::max(first, out.checkpoint().attempt());
   out.set_reusable_from(std::max(first, row->outdated_until() + 1));
   if (first < out.reusable_from())
     out.set_folders_from(first);

@@ -248,6 +248,8 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
   x.has_strays = how.outlived_by() > 0;
   if (x.has_sessions)
     self->send(options.sessions, target_ended{x.start.launch_id});
+  if ((how.has_signal() || how.code() != 0) && has_full_disk(x))
+    x.steps.on_disk_full();
   auto was_killed = how.signal() == SIGKILL || how.code() == 128 + SIGKILL;
   x.steps.on_exit(step, how,
                   was_killed && count_oom_kills_within(0s) > x.oom_kills);

@@ -290,6 +290,8 @@ struct exec_attempt {
   std::string blocked_reason;
 };
 
+bool has_full_disk(const exec_attempt& x);
+
 /// Adds a note to the output of a command.
 void note_in_log(const exec_attempt& x, std::string_view text);
 
@@ -419,7 +421,7 @@ struct exec_host_state {
 
   // -- files to resume from (exec_host_resume.cpp) ----------------------------
 
-  /// Returns the work of the job `copy_running` or `copy_stopped`.
+  /// Returns the work of a job that copies restart files.
   transfer_work copy_work(const exec_attempt& x, command_job job);
 
   /// Pauses or resumes the command, so that its files can be copied.

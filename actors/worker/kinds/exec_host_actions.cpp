@@ -39,6 +39,9 @@ void describe_checkpoint(const exec_attempt& x, run_checkpoint& out) {
   auto& info = out.info ? *out.info : out.info.emplace();
   info.set_written_ms(x.checkpoint_info.written_ms());
   info.set_digest(x.checkpoint_info.digest());
+  info.set_is_failure_copy(x.checkpoint_info.is_failure_copy());
+  info.set_needs_retry(info.is_failure_copy()
+                       && resume_period(x.start.spec->exec()).count() == 0);
   for (auto& pattern : x.checkpoint_info.outputs())
     if (std::ranges::count(x.steps.record().missing_outputs(), pattern) == 0)
       info.add_outputs(pattern);

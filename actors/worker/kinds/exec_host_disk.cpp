@@ -52,6 +52,10 @@ std::string describe_full_disk(const std::filesystem::path& folder) {
 
 } // namespace
 
+bool has_full_disk(const exec_attempt& x) {
+  return is_disk_full(usage_of_disk(x.start.folder));
+}
+
 void exec_host_state::check_disk_space(const exec_attempt& x,
                                        proto::FinishCommand::Item& end) {
   auto folder = x.start.folder.parent_path().parent_path();

@@ -51,6 +51,10 @@ result<> record_saved_tree(resume_files::saved saved, const resume_files& files,
 
 exec_host_state::transfer_work exec_host_state::copy_work(const exec_attempt& x,
                                                           command_job job) {
+  if (job == command_job::copy_failed)
+    return [files = x.resume](auto& how, auto&, auto& out) {
+      return record_saved_tree(files->save_failed(how), *files, out);
+    };
   if (job == command_job::copy_stopped)
     return [files = x.resume](auto& how, auto&, auto& out) {
       return record_saved_tree(files->save_ended(how), *files, out);

@@ -21,6 +21,9 @@ namespace coppice {
 
 namespace {
 
+constexpr auto half_written_warning
+  = "it resumed from the files of a failed attempt, which may be half written";
+
 /// Fills a folder from one source after the other, until one of them works.
 class folder_filler {
 public:
@@ -163,6 +166,8 @@ private:
     if (!taken.is_complete)
       return false;
     note_updates(taken.inputs.updated);
+    if (old.needs_change() && resume_period(out_.spec->exec()).count() == 0)
+      warn(half_written_warning);
     overlaid_ = std::move(taken.overlaid);
     record().set_has_resumed(true);
     record().clear_success();
@@ -191,7 +196,8 @@ private:
         return done;
       *record().mutable_missing_outputs() = outputs_missing_in(info, files());
       done = heads[i].tree().empty() ? ok() : place_checkpoint(heads[i]);
-      if (done || may_pass(done.error()) || is_input_conflict(done.error()))
+      if (done || may_pass(done.error())
+          || (is_input_conflict(done.error()) && !info.is_failure_copy()))
         return done;
       remove_folder(resumes(from_.spec->exec())
                       ? at_.working_folder
@@ -222,6 +228,12 @@ private:
           !input || !std::ranges::equal(input->chunks(), entry.chunks()))
         overlaid_.insert(std::move(path));
     }
+    if (x.info().needs_retry())
+      warn(half_written_warning);
+    else if (x.info().is_failure_copy())
+      out_.notes.push_back("it resumes from the files that attempt "
+                           + std::to_string(x.attempt())
+                           + " left when it failed");
     for (auto& text : x.info().warnings())
       warn(text);
     return ok();
