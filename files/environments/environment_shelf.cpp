@@ -3,6 +3,7 @@
 
 #include "files/environments/environment_shelf.hpp"
 
+#include "files/environments/inventory.hpp"
 #include "files/file_access.hpp"
 #include "files/file_scan.hpp"
 #include "files/target_folder.hpp"
@@ -64,7 +65,8 @@ int64_t last_use_ms(const fs::path& home) {
 std::vector<fs::path> discarded_in(const fs::path& home) {
   auto folder = ready_mark{home}.folder;
   const std::set<fs::path> kept{"ready", "users", folder,
-                                folder + record_suffix};
+                                folder + record_suffix,
+                                folder + inventory_suffix};
   std::vector<fs::path> out;
   for (auto& x : entries_of(home))
     if (!kept.contains(x.filename()))

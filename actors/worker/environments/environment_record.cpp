@@ -4,6 +4,7 @@
 #include "actors/worker/environments/environment_record.hpp"
 
 #include "files/environments/environment_shelf.hpp"
+#include "files/environments/inventory.hpp"
 #include "runtime/os/files.hpp"
 
 #include <sys/stat.h>
@@ -69,8 +70,21 @@ read_environment_record(const std::filesystem::path& folder) {
 result<> write_environment_record(const std::filesystem::path& folder,
                                   proto::EnvironmentRecord x) {
   x.set_interpreter(interpreter_stamp(folder));
+  x.set_has_inventory(true);
+  if (auto listed = write_inventory(folder); !listed)
+    return listed;
   return replace_file(environment_shelf::record_of(folder),
                       x.SerializeAsString());
+}
+
+bool is_environment_whole(const std::filesystem::path& folder) {
+  if (auto is_whole = has_whole_inventory(folder))
+    return is_whole.value();
+  if (read_environment_record(folder).has_inventory())
+    return false;
+  // An older version has built it. It may not be possible to build it again.
+  std::ignore = write_inventory(folder);
+  return true;
 }
 
 bool is_setup_current(const std::filesystem::path& folder) {

@@ -35,4 +35,7 @@ proto::Activation activation_between(std::string_view before,
                                      std::string_view after,
                                      const std::string& temporary);
 
+/// Returns whether no file has been deleted from a setup or an image.
+bool is_environment_whole(const std::filesystem::path& folder);
+
 } // namespace coppice

@@ -390,8 +390,10 @@ result<std::filesystem::path> preparation::run(const file_access& how) {
   auto full = order;
   full.hash = maker.hash();
   full.build = std::bind_front(&environment_maker::build, &maker);
-  if (what.has_setup())
-    full.is_current = is_setup_current;
+  full.is_current = [this](auto& folder) {
+    return is_environment_whole(folder)
+           && (!what.has_setup() || is_setup_current(folder));
+  };
   full.wait = [&how, is_first = true]() mutable {
     if (std::exchange(is_first, false))
       how.on_stage(
