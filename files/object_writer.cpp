@@ -6,6 +6,7 @@
 #include "files/s3/calls.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/store_requests.hpp"
+#include "runtime/text/size_text.hpp"
 
 #include <algorithm>
 #include <random>
@@ -76,6 +77,17 @@ result<> object_writer::put(std::vector<proto::FileObject> xs) {
     return sent ? send(std::move(last)) : sent;
   }
   return put_chunks(std::move(xs));
+}
+
+result<> object_writer::check_space(uint64_t bytes) const {
+  auto& why = terms_.why_full();
+  // Older managers report neither.
+  if (bytes <= terms_.free_bytes() || (why.empty() && terms_.free_bytes() == 0))
+    return ok();
+  return error{ec::storage_failure, !why.empty()
+                                      ? why
+                                      : "the store of files has space for only "
+                                          + render_bytes(terms_.free_bytes())};
 }
 
 result<> object_writer::put_chunks(std::vector<proto::FileObject> xs) {

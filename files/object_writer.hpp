@@ -32,6 +32,9 @@ public:
     return terms_.max_tree_bytes();
   }
 
+  /// Checks that the store had space for *bytes* at its last reply.
+  result<> check_space(uint64_t bytes) const;
+
   /// Returns the total size of the chunks uploaded so far.
   uint64_t sent_bytes() const {
     return sent_bytes_;

@@ -97,11 +97,32 @@ void resume_files::mark_as_saved() {
 }
 
 result<> resume_files::check_fit(const file_access& how) const {
-  return check_fit(how, false);
+  auto has_outputs = !files_.outputs().empty();
+  return check_fit(how, has_outputs, has_outputs);
 }
 
-result<> resume_files::check_fit(const file_access& how,
-                                 bool adds_outputs) const {
+uint64_t resume_files::unsaved_bytes(const listing& xs) const {
+  const std::lock_guard guard{*saved_lock_};
+  uint64_t out = 0;
+  for (auto& x : xs) {
+    auto known = saved_.find(x.entry.path());
+    auto old = known != saved_.end() ? known->second : file_stamp{};
+    if (old == x.stamp || x.entry.size() == 0
+        || placed_.contains(path_in_work(x.entry.path()), x.stamp))
+      continue;
+    auto has_grown = old.inode == x.stamp.inode && old.size < x.stamp.size;
+    out += static_cast<uint64_t>(x.stamp.size - (has_grown ? old.size : 0));
+  }
+  return out;
+}
+
+void resume_files::set_saved(stamps xs) {
+  const std::lock_guard guard{*saved_lock_};
+  saved_ = std::move(xs);
+}
+
+result<> resume_files::check_fit(const file_access& how, bool adds_outputs,
+                                 bool needs_space) const {
   auto found = scan(adds_outputs);
   // A running command may remove what is being scanned.
   for (auto i = 1;
@@ -114,6 +135,11 @@ result<> resume_files::check_fit(const file_access& how,
   auto store = object_writer::open(how);
   if (!store)
     return store.error();
+  // Not a transient error: the move must report it, and not merely wait.
+  if (auto fits = store.value().check_space(
+        needs_space ? unsaved_bytes(found.value()) : 0);
+      !fits)
+    return error{ec::invalid_argument, fits.error().message};
   manifest entries;
   for (auto& x : found.value())
     entries.push_back(std::move(x.entry));
@@ -140,7 +166,7 @@ resume_files::saved resume_files::save_running(const file_access& how,
     if (!out && out.error().code == ec::conflict && !how.is_cancelled())
       out = save(true);
     if (out && out.value())
-      saved_ = std::move(captured_);
+      set_saved(std::move(captured_));
     std::error_code ignored;
     std::filesystem::remove_all(copies_, ignored);
     return out;

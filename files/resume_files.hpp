@@ -9,6 +9,7 @@
 
 #include <functional>
 #include <map>
+#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -42,7 +43,8 @@ public:
   /// Records the current files as already saved.
   void mark_as_saved();
 
-  /// Checks that the current restart files are within the store's limits.
+  /// Checks that a stop would lose nothing: the restart files and the outputs
+  /// are within the store's limits, and the store has space for the outputs.
   result<> check_fit(const file_access& how) const;
 
   /// Saves a consistent snapshot of a running command's files, unless nothing
@@ -82,7 +84,13 @@ private:
 
   result<listing> scan(bool adds_outputs) const;
 
-  result<> check_fit(const file_access& how, bool adds_outputs) const;
+  result<> check_fit(const file_access& how, bool adds_outputs,
+                     bool needs_space = false) const;
+
+  /// Estimates how much of *xs* the store does not have.
+  uint64_t unsaved_bytes(const listing& xs) const;
+
+  void set_saved(stamps xs);
 
   /// Calls `save(true)` to include the outputs. If that fails in a way that a
   /// retry would not fix, calls `save(false)`.
@@ -130,6 +138,9 @@ private:
 
   /// Stamps of the files in the last checkpoint, or else of those at the start.
   stamps saved_;
+
+  /// Held to change `saved_`, and by `check_fit` to read it.
+  std::unique_ptr<std::mutex> saved_lock_ = std::make_unique<std::mutex>();
 
   /// Stamps of the files in the last snapshot.
   stamps captured_;

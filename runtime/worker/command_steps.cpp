@@ -97,6 +97,7 @@ void command_steps::on_checkpoint_request(command_step& step,
   if (phase_ == command_phase::exit_held)
     return release_exit(step, true);
   if (copies_) {
+    is_stop_wanted_ = true;
     check_fit_at_ = time_point::max();
     if (!begin_write_wait(step, may_wait_until))
       step.add(command_actions::check_fit{});
@@ -111,7 +112,7 @@ void command_steps::on_checkpoint_request(command_step& step,
 void command_steps::on_request_withdrawn(command_step& step) {
   check_fit_at_ = time_point::max();
   end_write_wait(step);
-  is_checkpoint_wanted_ = false;
+  is_checkpoint_wanted_ = is_stop_wanted_ = false;
   step.add(command_actions::remove_request{});
 }
 

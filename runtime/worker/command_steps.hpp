@@ -317,6 +317,9 @@ private:
   /// The file `checkpoint-wanted` exists.
   bool is_checkpoint_wanted_ = false;
 
+  /// The EXECUTOR waits for `run_may_stop`.
+  bool is_stop_wanted_ = false;
+
   proto::Reason stop_;
 
   /// The command was told to stop without a grace period, so not even its

@@ -180,6 +180,7 @@ void command_steps::on_checkpoint_stored(command_step& step,
                          {},
                          std::move(tree),
                          job_checkpoint_source_ == checkpoint_source::replay};
+    saved.is_replay |= omits_outputs;
     saved.info.emplace().set_is_orderly(is_last_copy && is_orderly_);
     step.emit(std::move(saved));
   } else if (failure && !is_job_cancelled_) {
@@ -194,18 +195,16 @@ void command_steps::on_checkpoint_stored(command_step& step,
 void command_steps::on_fit_checked(command_step& step,
                                    const std::optional<error>& failure,
                                    bool may_pass) {
-  if (failure && may_pass) {
-    check_fit_at_ = step.now + check_fit_delay;
-    return;
-  }
-  // Only a copy shows that the store is full.
+  // Only a copy shows that the restart files find the store full.
   auto last = copies_ ? copies_->failure() : std::nullopt;
-  if (last && last->code == ec::storage_failure)
-    report_unsaved(step, last->message);
-  else if (failure)
-    report_unsaved(step, failure->message);
-  else
-    step.emit(run_may_stop{});
+  auto why = last && last->code == ec::storage_failure ? last : failure;
+  if (!why)
+    return step.emit(run_may_stop{});
+  // The check is repeated until the request is withdrawn.
+  if (failure && is_stop_wanted_)
+    check_fit_at_ = step.now + check_fit_delay;
+  if (!failure || !may_pass)
+    report_unsaved(step, why->message);
 }
 
 void command_steps::on_checkpoint_refused(command_step& step,

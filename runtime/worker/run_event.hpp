@@ -40,8 +40,9 @@ struct run_checkpoint {
   /// Set instead of *bytes* if the checkpoint is already in the file store, and
   /// attached to the task.
   std::optional<proto::StoredTree> tree{};
-  /// The command named this checkpoint before it was adopted, maybe long ago.
-  /// The checkpoint is saved again, but does not satisfy an eviction.
+  /// The command named this checkpoint before it was adopted, maybe long ago,
+  /// or the outputs are missing from it. It is saved, but does not satisfy an
+  /// eviction.
   bool is_replay = false;
   /// Only for a command.
   std::optional<proto::CheckpointInfo> info{};

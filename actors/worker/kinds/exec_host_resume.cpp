@@ -68,8 +68,9 @@ exec_host_state::transfer_work exec_host_state::copy_work(const exec_attempt& x,
 
 void exec_host_state::perform(exec_attempt& x, command_actions::check_fit&) {
   auto id = x.start.launch_id;
-  auto check = [id, host = self->address(), how = access_for(nullptr),
-                files = x.resume] {
+  auto how = access_for(nullptr);
+  how.uploader.set_product(std::string{effective_product(*x.start.spec)});
+  auto check = [id, host = self->address(), how, files = x.resume] {
     auto fits = files->check_fit(how);
     send_if_alive(
       host, fit_checked{id, fits ? std::nullopt : std::optional{fits.error()}});
