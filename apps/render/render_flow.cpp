@@ -163,6 +163,18 @@ std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
   return reason_text(x.reason());
 }
 
+std::string warnings_text(const std::vector<proto::Task>& jobs) {
+  constexpr size_t max_shown = 10;
+  std::string out;
+  size_t n = 0;
+  for (auto& x : jobs)
+    if (!x.warning().empty() && n++ < max_shown)
+      out += printable("warning: " + x.name() + ": " + x.warning()) + '\n';
+  if (n > max_shown)
+    out += std::to_string(n - max_shown) + " more jobs have warnings\n";
+  return out;
+}
+
 std::vector<std::string> row_of(const proto::Task& x, const std::string& name,
                                 const std::string& note, unix_ms now) {
   auto percent = render_percent(percent_of(x));
@@ -284,7 +296,7 @@ std::string render_run(const proto::Task& run,
          + (rows.empty()
               ? ""
               : render_table({"JOB", "STATE", "DONE", "TOOK", "NOTE"}, rows))
-         + rest_text(left);
+         + rest_text(left) + warnings_text(jobs);
 }
 
 } // namespace coppice

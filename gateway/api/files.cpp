@@ -27,6 +27,9 @@ constexpr int max_download_failures = 20;
 
 constexpr auto download_retry_delay = std::chrono::milliseconds{500};
 
+constexpr auto removed_outputs_text
+  = "outputs were removed with 'coppice files --remove'";
+
 /// Finds a task's output tree, and reads its objects one at a time. Each object
 /// is verified before any of it is sent to the client.
 class outputs_stream : public stream {
@@ -54,6 +57,9 @@ public:
       return on_refusal(
         {static_cast<ec>(x.error().code()), x.error().message()});
     failures_ = 0;
+    if (x.has_outputs())
+      warning_ = x.outputs().is_removed() ? removed_outputs_text
+                                          : x.outputs().warning();
     if (id_.empty())
       return x.outputs().has_tree() ? read(x.outputs().tree().id())
                                     : on_no_tree(x.outputs());
@@ -93,6 +99,9 @@ protected:
   }
 
   proto::FileTree tree_;
+
+  /// See `FileList`.
+  std::string warning_;
 
   /// Whether the response headers have been sent.
   bool has_begun_ = false;
@@ -139,6 +148,7 @@ private:
 
   step on_no_tree(const proto::OutputsReply& x) override {
     proto::FileList out;
+    out.set_warning(warning_);
     *out.mutable_parts() = x.parts();
     out.set_next(x.next());
     return {json(out), {}, true};
@@ -151,6 +161,7 @@ private:
 
   step on_page(proto::FilePage& x) override {
     proto::FileList out;
+    out.set_warning(warning_);
     for (auto& entry : x.entries())
       if (!entry.path().empty())
         *out.add_files() = describe_file(entry);
@@ -179,6 +190,8 @@ private:
   }
 
   step on_no_tree(const proto::OutputsReply& x) override {
+    if (x.is_removed() && x.parts().empty())
+      return fail({ec::not_found, removed_outputs_text});
     return fail(
       {ec::not_found, x.parts().empty()
                         ? "the task has no outputs, or has not succeeded"
@@ -223,13 +236,18 @@ private:
       = encode_for(destination::url, path_.substr(path_.rfind('/') + 1));
     // Always serve a download: an HTML page would run with the dashboard's
     // origin.
-    return {200,
-            "application/octet-stream",
-            {{"Content-Disposition",
-              "attachment; filename*=UTF-8''" + name.value_or("file")},
-             {"Cache-Control", "no-store"},
-             {"X-Content-Type-Options", "nosniff"}},
-            {}};
+    http::response out{200,
+                       "application/octet-stream",
+                       {{"Content-Disposition", "attachment; filename*=UTF-8''"
+                                                  + name.value_or("file")},
+                        {"Cache-Control", "no-store"},
+                        {"X-Content-Type-Options", "nosniff"}},
+                       {}};
+    if (!warning_.empty())
+      out.headers.emplace_back(
+        "Coppice-Warning",
+        encode_for(destination::url, warning_).value_or("incomplete"));
+    return out;
   }
 
   std::string path_;

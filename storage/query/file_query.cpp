@@ -16,6 +16,7 @@
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/task_warnings.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
@@ -162,6 +163,7 @@ result<proto::OutputsReply> find_outputs(const table_view& view,
     return no_such_task(id.value());
   proto::OutputsReply out;
   out.set_has_succeeded(row->state() == proto::SUCCEEDED);
+  out.set_warning(warning_of_task(view, id.value(), *row));
   out.set_has_pieces(row->has_job() && !row->job().flow());
   if (auto tree = outputs_of(view, id.value(), *row))
     *out.mutable_tree() = std::move(*tree);

@@ -135,7 +135,7 @@ void add_latest(const table_view& view, const task_id& id,
   out.set_result(last->result());
   out.set_result_lost(last->result_lost());
   out.set_checkpoint_refused(last->checkpoint_refused());
-  out.set_warning(last->warning());
+  out.set_warning(row.warning().empty() ? last->warning() : row.warning());
 }
 
 /// Adds what the pieces of a distributed job have used.

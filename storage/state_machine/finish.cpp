@@ -9,6 +9,7 @@
 #include "storage/rows/failure_copies.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_warnings.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -314,13 +315,37 @@ finish_item as_restart(finish_item x) {
   return x;
 }
 
+/// Returns the warning that a job of a run, or its piece, inherits.
+std::string inherited_warning(context ctx, const task_id& id,
+                              const proto::TaskRow& row) {
+  auto* job = is_piece(row) ? find_whole(ctx, id, row) : &row;
+  if (!job || !job->in_run())
+    return {};
+  auto job_id = is_piece(row) ? job_of(id, row) : id;
+  auto* run = find_whole(ctx, job_id, *job);
+  // A run has a warning if any of its jobs has one.
+  return run && !run->warning().empty()
+             && get_format(ctx.view) >= lasting_changes_format
+           ? warning_of_inputs(ctx.view, job_id)
+           : "";
+}
+
 /// Returns the warning of the current attempt; empty if there is none.
-std::string warning_of(const proto::TaskRow& row, const finish_item& item) {
-  if (item.outcome() != proto::SUCCEEDED
-      || row.attempt() > row.outdated_until())
-    return item.warning();
-  return "its result comes from an attempt that began before its last change"
-         + (item.warning().empty() ? "" : "; " + item.warning());
+std::string warning_of(context ctx, const task_id& id,
+                       const proto::TaskRow& row, const finish_item& item) {
+  auto out = item.warning();
+  if (item.outcome() != proto::SUCCEEDED)
+    return out;
+  auto prepend = [&](const std::string& text) {
+    if (!text.empty())
+      out = text + (out.empty() ? "" : "; " + out);
+  };
+  if (row.attempt() <= row.outdated_until())
+    prepend(
+      "its result comes from an attempt that began before its last change");
+  if (row.parent() != 0)
+    prepend(inherited_warning(ctx, id, row));
+  return out;
 }
 
 /// Handles a report on an attempt that is not the current one.
@@ -425,7 +450,7 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
   if (outcome != proto::SUCCEEDED && get_format(ctx.view) >= resume_format)
     settle_work(ctx, id, row, item, attempt);
   touch(ctx, row);
-  if (auto text = warning_of(row, item);
+  if (auto text = warning_of(ctx, id, row, item);
       !text.empty() && get_format(ctx.view) >= resume_format) {
     attempt.set_warning(std::string{utf8_prefix(text, max_message_bytes)});
     warn_wholes(ctx, id, row, attempt);

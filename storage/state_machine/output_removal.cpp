@@ -6,6 +6,7 @@
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <map>
@@ -51,6 +52,16 @@ void drop_inputs_from(table_view& view, const task_id& run,
   }
 }
 
+/// The warning of a job lasts until that job starts from scratch.
+void warn_of_removal(context ctx, const task_id& job) {
+  auto row = load_task(ctx, job);
+  if (!row || row->state() != proto::SUCCEEDED)
+    return;
+  row->set_warning(row->has_job() ? "outputs of its parts were removed"
+                                  : "its outputs were removed");
+  store_task(ctx, job, *row);
+}
+
 } // namespace
 
 void apply_remove_outputs(context ctx,
@@ -83,8 +94,12 @@ void apply_remove_outputs(context ctx,
       if (row.in_run())
         producers[job_of(part, row)].insert(to_string(part));
   }
-  for (auto& [run, jobs] : producers)
+  for (auto& [run, jobs] : producers) {
     drop_inputs_from(ctx.view, run, jobs);
+    if (get_format(ctx.view) >= lasting_changes_format)
+      for (auto& job : jobs)
+        warn_of_removal(ctx, parse_task_id(job).value());
+  }
 }
 
 } // namespace coppice::state_machine

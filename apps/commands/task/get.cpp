@@ -102,6 +102,16 @@ bool cluster_supports_get(context& ctx, const get_options& what,
          || ctx.expect_format({changes_format, "--checkpoint"}, code);
 }
 
+/// Prints the task's warning, if any, e.g. that its outputs may be incomplete.
+void repeat_warning(context& ctx, const std::string& id) {
+  proto::Request request;
+  request.mutable_get()->add_ids(id);
+  if (auto reply = ctx.cluster().ask(std::move(request)))
+    for (auto& x : reply.value().get().items())
+      if (!x.task().warning().empty())
+        ctx.complain("warning: " + x.task().warning());
+}
+
 exit_code list_outputs(context& ctx, const get_options& what, bool json) {
   if (auto code = exit_code::success; !cluster_supports_get(ctx, what, code))
     return code;
@@ -109,6 +119,8 @@ exit_code list_outputs(context& ctx, const get_options& what, bool json) {
   auto print = [&](const manifest& xs) { return print_files(ctx, json, xs); };
   auto chosen = choose_files(ctx, transfer.access(), what, print);
   auto done = chosen ? print(chosen.value().files) : chosen.error();
+  if (done)
+    repeat_warning(ctx, what.id);
   return done ? conclude(ctx, what, chosen.value())
               : transfer.fail(done.error());
 }
@@ -184,16 +196,6 @@ result<action> prepare_files(const arguments& args) {
       named.id = ids[0];
       return list_outputs(ctx, named, json);
     });
-}
-
-/// Prints the task's warning, if any, e.g. that its outputs may be incomplete.
-void repeat_warning(context& ctx, const std::string& id) {
-  proto::Request request;
-  request.mutable_get()->add_ids(id);
-  if (auto reply = ctx.cluster().ask(std::move(request)))
-    for (auto& x : reply.value().get().items())
-      if (!x.task().warning().empty())
-        ctx.complain("warning: " + x.task().warning());
 }
 
 result<action> prepare_get(const arguments& args) {

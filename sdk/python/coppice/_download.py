@@ -25,18 +25,21 @@ class Output(NamedTuple):
     entry: Json
 
 
-def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath,
+def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath, notes: list[str],
                  prefix: PurePosixPath = PurePosixPath()) -> Iterator[Output]:
+    """Yields the outputs that match, and appends the warnings of their tasks to *notes*."""
     page: Json = {"next": 0}
     while "next" in page:
         page = gateways.ask(target("files", task, after=page["next"]))
+        if "warning" in page:
+            notes.append(f"task {task}: {page['warning']}")
         for entry in page.get("files", []):
             path = prefix / entry["path"]
             if len(path.parts) >= len(pattern.parts) and agrees(path, pattern):
                 yield Output(path, task, entry)
         for part in page.get("parts", []):
             if agrees(prefix / part["name"], pattern):
-                yield from find_outputs(gateways, part["id"], pattern, prefix / part["name"])
+                yield from find_outputs(gateways, part["id"], pattern, notes, prefix / part["name"])
 
 
 def copy_output(gateways: Gateways, x: Output, sink: IO[bytes]) -> None:

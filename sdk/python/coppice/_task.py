@@ -9,6 +9,7 @@ import io
 import json
 import math
 import time
+import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 from typing import TYPE_CHECKING, Any
@@ -159,9 +160,13 @@ class Task:
     def _outputs(self, path: AnyPath, partial: bool = False) -> list[Output]:
         """Waits for the task, and lists its outputs under `path`. With `partial` the task need not succeed."""
         info = self.wait() if partial else self._success(None)
-        found = list(find_outputs(self._gateways, info["id"], PurePosixPath(path)))
+        notes: list[str] = []
+        found = list(find_outputs(self._gateways, info["id"], PurePosixPath(path), notes))
         if not found:
-            raise FileNotFoundError(f"{self.id} has no " + ("outputs" if path == "." else f"output '{path}'"))
+            missing = f"{self.id} has no " + ("outputs" if path == "." else f"output '{path}'")
+            raise FileNotFoundError("; ".join([missing, *notes[-1:]]))
+        for note in list(dict.fromkeys(notes))[:10]:
+            warnings.warn(note, stacklevel=3)
         return found
 
     def _success(self, timeout: Time | None) -> Json:
