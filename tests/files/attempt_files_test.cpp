@@ -8,6 +8,7 @@
 #include "files/chunk_cache.hpp"
 #include "files/folder_fetcher.hpp"
 #include "files/folder_reader.hpp"
+#include "files/placed_inputs.hpp"
 #include "files/resume_files.hpp"
 #include "runtime/os/files.hpp"
 #include "tests/files/memory_cluster.hpp"
@@ -382,6 +383,58 @@ CAF_TEST(an old output is read once) {
     CAF_CHECK(text_in(files.save_running(access(), no_pause), "old")
               == std::string(100'000, 'a'));
   }
+}
+
+CAF_TEST(an input is read again only if it was edited) {
+  write_text(work / "data", std::string(17 << 20, 'a'));
+  proto::TaskFiles files;
+  files.add_resume(".");
+  files.add_inputs()->set_tree(unwrap(store(work)).tree.id());
+  placed_inputs::record(
+    at, *unwrap(cached_manifest(access(), files.inputs(0).tree())), {});
+  resume_files x{
+    at, files,
+    digest_restart_files(unwrap(scan_restart_files(at, files, false)))};
+  x.mark_as_saved();
+  write_text(work / "state", "1");
+  auto how = access();
+  uint64_t read_bytes = 0;
+  how.on_progress = [&](uint64_t, uint64_t all) { read_bytes = all; };
+  CAF_CHECK(text_in(x.save_running(how, no_pause), "data").size() == 17 << 20);
+  CAF_CHECK_EQUAL(read_bytes, 1u);
+  fs::remove(work / "state");
+  auto time = fs::last_write_time(work / "data");
+  std::fstream{work / "data"} << 'b';
+  fs::last_write_time(work / "data", time);
+  CAF_CHECK(text_in(x.save_ended(how), "data").starts_with("ba"));
+}
+
+CAF_TEST(a checkpoint has companions and names the other files) {
+  proto::TaskFiles files;
+  files.add_outputs("*.csv");
+  files.add_excludes("*-journal");
+  auto x = track_restart_files({"db"}, files);
+  for (auto* name : {"db", "db-wal", "db-shm", "db-journal", "a.csv.part",
+                     "plot", "__pycache__/m"})
+    write_text(work / name, name);
+  auto saved = unwrap(x.save_ended(access())).value();
+  CAF_CHECK_EQUAL(paths_of(saved.tree.id()),
+                  "work/a.csv.part work/db work/db-wal ");
+  CAF_REQUIRE_EQUAL(saved.info.warnings_size(), 1);
+  CAF_CHECK(saved.info.warnings(0).starts_with("it resumed without 'plot' ("));
+}
+
+CAF_TEST(a planned move needs space for the outputs that are not stored yet) {
+  policy.max_own_bytes = 1 << 20;
+  proto::TaskFiles files;
+  files.add_outputs("frames");
+  auto x = track_restart_files({"state"}, files);
+  write_text(work / "state", "1");
+  write_text(work / "frames/1", std::string(600'000, '1'));
+  CAF_CHECK(x.check_fit(access()) && x.save_running(access(), no_pause)
+            && x.check_fit(access()));
+  write_text(work / "frames/2", std::string(1 << 20, '2'));
+  CAF_CHECK(!x.check_fit(access()));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -3,6 +3,7 @@
 
 #include "files/environments/environment_shelf.hpp"
 
+#include "files/environments/inventory.hpp"
 #include "tests/files/memory_cluster.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -89,6 +90,19 @@ CAF_TEST(an outdated build is replaced but stays while it is in use) {
   CAF_CHECK(shelf.list().empty());
   shelf.prune();
   CAF_CHECK(!exists(fresh));
+}
+
+CAF_TEST(an inventory misses deleted files and allows new ones) {
+  auto env = unwrap(shelf.obtain(order("a")));
+  CAF_CHECK(!has_whole_inventory(env));
+  write_text(env / "lib/m.py", "");
+  write_text(env / "lib/__pycache__/m.pyc", "");
+  unwrap(write_inventory(env));
+  std::filesystem::remove_all(env / "lib/__pycache__");
+  write_text(env / "lib/new", "");
+  CAF_CHECK(unwrap(has_whole_inventory(env)));
+  std::filesystem::remove(env / "lib/m.py");
+  CAF_CHECK(!unwrap(has_whole_inventory(env)));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -49,6 +49,7 @@ fs::path make_folder() {
   limit.rlim_cur = limit.rlim_max;
   ::setrlimit(RLIMIT_NOFILE, &limit);
   ::setenv("PATH", "/nowhere", 1); // Workers announce the tools that they find.
+  ::setenv("TMPDIR", folder.c_str(), 1);
   audits_invariants = true;
   sim::begin_trace(::creat((folder / "report").c_str(), 0600));
   sim::run(seed, [&] { sim::run_scenario(folder); });

@@ -61,7 +61,7 @@ void add_stop(draft& x) {
 }
 
 void add_restart_files(draft& x) {
-  x.files().add_resume("state");
+  x.files().add_resume(below(2) == 0 ? "state" : ".");
   *x.files().mutable_resume_every() = to_proto(1s * below(3));
 }
 

@@ -5,6 +5,7 @@
 
 #include "actors/worker/folder_record.hpp"
 #include "actors/worker/inherited_folders.hpp"
+#include "actors/worker/stable_path.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/worker/folder_rules.hpp"
 #include "tests/support/temp_folder.hpp"
@@ -56,17 +57,44 @@ CAF_TEST_FIXTURE_SCOPE(folder_takeover_tests, fixture)
 CAF_TEST(a new attempt gets restart files and outputs and nothing else) {
   retire_attempt_folders(paths, {}, {}).wait();
   CAF_CHECK(find_reusable_folders(paths).at(first.task).is_unsaved);
-  CAF_CHECK(!peek_record(paths.places_of(first), 8));
-  CAF_CHECK(peek_record(paths.places_of(first), 7).has_value());
-  CAF_REQUIRE(take_restart_files(paths.places_of(first), at, files));
+  CAF_CHECK(peek_record(paths.places_of(first)).value().work_id() == 7);
+  CAF_REQUIRE(
+    take_restart_files(paths.places_of(first), at, files).is_complete);
   CAF_CHECK_EQUAL(text_of("latest") + text_of("frames/1") + text_of("lock"),
                   "stateframes/1missing");
   CAF_CHECK(find_reusable_folders(paths).empty());
+  CAF_CHECK(fs::exists(paths.places_of(first).back() / "work/lock"));
+}
+
+CAF_TEST(the stable path is not used while processes may write to it) {
+  fs::create_directories(at.folder);
+  CAF_REQUIRE(move_to_stable_path(old_folder, first.task));
+  CAF_CHECK(!move_to_stable_path(at.folder, first.task));
+  leave_stable_path(old_folder, true);
+  CAF_CHECK(!move_to_stable_path(at.folder, first.task));
+  retire_attempt_folders(paths, {second}, {}).wait();
+  CAF_CHECK(move_to_stable_path(at.folder, first.task));
+}
+
+CAF_TEST(only a change lets other work use a folder) {
+  proto::TaskSpec spec;
+  auto& own = *spec.mutable_exec()->mutable_files() = files;
+  auto x = first_record_of(spec);
+  auto is_used = [&](folder_relation how) {
+    return reusable_part(x, spec.exec(), how) == folder_part::restart_files;
+  };
+  CAF_CHECK(is_used({true, false}) && is_used({false, true}) && !is_used({}));
+  x.set_needs_change(true);
+  CAF_CHECK(!is_used({true, false}) && is_used({false, true}));
+  x.set_is_saved(true);
+  CAF_CHECK(!is_used({false, true}));
+  own.add_resume("lock");
+  CAF_CHECK(is_used({false, true}));
 }
 
 CAF_TEST(outputs without restart files are not taken) {
   fs::remove(old_folder / "work/latest");
-  CAF_CHECK(!take_restart_files(paths.places_of(first), at, files));
+  CAF_CHECK(!take_restart_files(paths.places_of(first), at, files).is_complete);
 }
 
 CAF_TEST(a folder that is being pruned is not taken) {

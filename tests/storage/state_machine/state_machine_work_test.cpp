@@ -87,6 +87,17 @@ struct fixture : test::machine {
     end(failure(why));
   }
 
+  /// Fails with a copy, and returns the name of what the next attempt gets.
+  char fail_with_copy(char name, bool needs_retry = false) {
+    proto::CheckpointInfo info;
+    info.set_is_failure_copy(true);
+    info.set_needs_retry(needs_retry);
+    info.set_digest(static_cast<uint64_t>(name));
+    save_tree(name, info);
+    end(proto::ATTEMPT_FAILED);
+    return leased.has_checkpoint() ? leased.checkpoint().tree().back() : '-';
+  }
+
   std::vector<proto::RegenerationRow> regenerations() const {
     return read([](auto& view) { return get_regenerations(view); });
   }
@@ -211,6 +222,51 @@ CAF_TEST(a failure before a new save falls back once) {
     CAF_CHECK(leased.checkpoint().tree() == tree('b'));
     CAF_CHECK(attempts(id).back().fell_back() == first);
   }
+}
+
+CAF_TEST(copies after failures do not defeat the fallback) {
+  use_format(lasting_changes_format);
+  begin();
+  save_tree('a');
+  save_tree('b');
+  end(proto::NODE_DRAINED);
+  CAF_CHECK(fail_with_copy('c') == 'c');
+  CAF_CHECK(fail_with_copy('d') == 'a');
+  CAF_CHECK(row(id).tries() == 2);
+  finish(ending(id, attempt, proto::SUCCEEDED));
+  CAF_CHECK(read([&](auto& view) {
+              return get_task_files(view, key(id));
+            }).ByteSizeLong()
+            == 0);
+}
+
+CAF_TEST(without a checkpoint a task goes on from copies while they change) {
+  use_format(lasting_changes_format);
+  proto::RetryPolicy often;
+  often.set_attempts(10);
+  begin(often);
+  now_ms += 60'000;
+  CAF_CHECK(fail_with_copy('a') == 'a' && fail_with_copy('b') == 'b');
+  end(proto::ATTEMPT_FAILED);
+  CAF_CHECK(!leased.has_checkpoint());
+  CAF_CHECK(fail_with_copy('c') == 'b'); // It has more work.
+  save_tree('d');
+  end(proto::ATTEMPT_FAILED);
+  CAF_CHECK(leased.checkpoint().tree() == tree('d'));
+}
+
+CAF_TEST(without periodic copies only a retry uses the files of a failure) {
+  use_format(lasting_changes_format);
+  begin();
+  for (auto name : {'a', 'b', 'c'}) {
+    now_ms += int64_t{name} * 1'000;
+    CAF_CHECK(fail_with_copy(name, true) == '-');
+  }
+  proto::Command command;
+  command.set_by("");
+  *command.mutable_retry()->add_ids() = id;
+  run(command);
+  CAF_CHECK(lease(id, 4).checkpoint().tree() == tree('c'));
 }
 
 CAF_TEST(the work between the two checkpoints counts as lost) {
