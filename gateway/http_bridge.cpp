@@ -7,6 +7,7 @@
 #include "actors/ticks.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/access/client_rights.hpp"
+#include "runtime/json/encoding.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/request/request_rules.hpp"
@@ -20,6 +21,21 @@
 #include <utility>
 
 namespace coppice {
+
+namespace {
+
+http::response with_incomplete(http::response x, const proto::Reply& reply) {
+  if (is_incomplete(reply))
+    x.headers.emplace_back(
+      "Coppice-Incomplete",
+      encode_for(destination::url, reply.has_incomplete()
+                                     ? reply.incomplete()
+                                     : "a leader is missing")
+        .value_or("unknown"));
+  return x;
+}
+
+} // namespace
 
 // -- handlers -----------------------------------------------------------------
 
@@ -158,7 +174,7 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
         if (reply.has_error() && !how.is_probe)
           respond(http::problem(to_error(reply.error())));
         else
-          respond(how.answer(x->request.x, reply));
+          respond(with_incomplete(how.answer(x->request.x, reply), reply));
       });
   if (!recall)
     return;
@@ -207,6 +223,7 @@ void http_bridge_state::on_part(uint64_t number, const proto::Reply& reply,
   auto step = stream->second.what->on_reply(reply);
   step.pause = std::max(step.pause, least_pause);
   if (step.head) {
+    step.head = with_incomplete(std::move(*step.head), reply);
     step.head->operation = stream->second.operation;
     if (!step.head->body.empty()) {
       to.respond(std::move(*step.head));

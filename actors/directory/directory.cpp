@@ -63,9 +63,7 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
   auto is_direct = x.group().empty() && x.role() == proto::TOKEN_ROLE_UNKNOWN;
   auto answer = [this, promise, is_direct,
                  is_stale = x.stale()](proto::Reply& reply) mutable {
-    auto is_incomplete = reply.has_nodes() && reply.is_cut_off();
-    reply.set_is_cut_off((reply.has_shards() || reply.has_nodes()) && !is_stale
-                         && (is_incomplete || is_cut_off()));
+    mark_incomplete(reply, is_stale);
     if (reply.has_stop() && is_direct)
       reply.mutable_stop()->set_is_forwarded(reply.stop().node()
                                              != options.node);
@@ -227,6 +225,20 @@ void directory_state::give_up(uint64_t number) {
 }
 
 // -- the groups ---------------------------------------------------------------
+
+void directory_state::mark_incomplete(proto::Reply& x, bool is_stale) const {
+  if (is_stale && !x.has_error() && x.incomplete().empty()
+      && (x.has_age_ms() ? x.age_ms() != 0 : x.has_managers()))
+    x.set_incomplete("it comes from the copy of manager " + options.node
+                     + ", which may be out of date");
+  if (!x.has_shards() && !x.has_nodes())
+    return;
+  if (x.has_shards() && is_cut_off())
+    x.set_incomplete("manager " + options.node
+                     + " does not reach the leader of every group");
+  x.set_is_cut_off(!is_stale
+                   && (!x.mutable_incomplete()->empty() || is_cut_off()));
+}
 
 bool directory_state::is_cut_off() const {
   return std::ranges::any_of(leaders, [this](auto& x) {

@@ -150,6 +150,9 @@ struct directory_state {
   /// Returns whether this is one of several managers, and misses a leader.
   bool is_cut_off() const;
 
+  /// Sets `incomplete` and `is_cut_off` in an answer.
+  void mark_incomplete(proto::Reply& x, bool is_stale) const;
+
   /// Records that a node has come here in search of a group's leader.
   void note_stray(const std::string& node, const std::string& group);
 

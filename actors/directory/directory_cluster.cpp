@@ -131,7 +131,8 @@ void directory_state::list_nodes(const proto::NodesRequest& x,
   if (x.part() == proto::NodesRequest::WORK)
     return ask_all(all_shards(), wanted, merge_nodes, f);
   auto finish = [this, wanted, f](proto::Reply list) {
-    if (wanted.nodes().part() == proto::NodesRequest::MANAGERS)
+    if (auto part = wanted.nodes().part(); part == proto::NodesRequest::MANAGERS
+                                           || part == proto::NodesRequest::LIST)
       return f(list);
     ask_all(all_shards(), wanted, merge_nodes,
             [f, list = std::move(list)](proto::Reply& work) mutable {
@@ -140,15 +141,13 @@ void directory_state::list_nodes(const proto::NodesRequest& x,
             });
   };
   ask(cluster_group, wanted, [this, wanted, finish](proto::Reply& reply) {
-    // The leader's own flag is about groups that this manager asks itself.
-    reply.clear_is_cut_off();
     if (!reply.has_error() || !monitor)
       return finish(std::move(reply));
     auto why
       = "No leader of the cluster answers: " + reply.error().message() + ".";
     deliver(monitor, wanted, [why, finish](proto::Reply& own) {
       own.mutable_nodes()->add_notes(why);
-      own.set_is_cut_off(true);
+      own.set_incomplete(why);
       finish(std::move(own));
     });
   });

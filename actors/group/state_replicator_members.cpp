@@ -5,6 +5,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "config/node/values.hpp"
+#include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/rows/file_rows.hpp"
@@ -25,6 +26,13 @@ const proto::ManagerRow* find(const roster_rows& xs, std::string_view name) {
   auto i = std::find_if(xs.begin(), xs.end(),
                         [&](auto& x) { return x.name() == name; });
   return i == xs.end() ? nullptr : &*i;
+}
+
+void add_group_names(const table_view& view, proto::ManagersReply& out) {
+  for (auto& x : get_shards(view))
+    out.add_groups(shard_group(x.number()));
+  if (get_files_group(view))
+    out.add_groups(files_group);
 }
 
 proto::Manager& add_manager(proto::ManagersReply& out, uint64_t member) {
@@ -164,6 +172,12 @@ proto::Reply state_replicator_state::show_managers() const {
     if (own && x.name().empty()) // The only manager, named by no file.
       x.set_name(options.node);
   }
+  if (is_cluster() && member->has_tables())
+    if (auto read = store->read([&](const table_view& view, uint64_t) {
+          add_group_names(view, out);
+        });
+        !read)
+      return refusal(read.error());
   show_copying(out);
   return reply;
 }
@@ -308,14 +322,17 @@ result<> state_replicator_state::review_members() {
   for (auto& [id, hdl] : peers)
     facts.connected.push_back(id);
   for (auto& x : rows)
-    if (x.removed())
-      facts.removed.push_back(manager_tag(x.name()));
+    (x.removed() ? facts.removed : facts.wanted)
+      .push_back(manager_tag(x.name()));
+  if (options.chunks && !has_chunk_files())
+    facts.file_voters = options.chunks->snapshot().voters;
   facts.last_index = member->last_index();
   facts.match = [this](uint64_t id) { return member->match_index(id); };
   facts.has_data = std::bind_front(&state_replicator_state::have_chunks, this);
   // Either step may be refused for now; the next review tries again.
   auto goes = manager_tag(options.node);
-  if (std::count(facts.removed.begin(), facts.removed.end(), goes) != 0) {
+  if (std::count(facts.removed.begin(), facts.removed.end(), goes) != 0
+      && !awaits_newcomer(facts)) {
     stuck = member->transfer(0, now).has_value() || stuck;
   } else if (auto next = next_members(facts)) {
     stuck = member->change_members(std::move(*next), now).has_value() || stuck;

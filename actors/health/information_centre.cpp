@@ -177,6 +177,7 @@ information_centre_state::on_keep_alive(const proto::KeepAlive& x) {
     known->second.troubles.assign(x.troubles().begin(), x.troubles().end());
     known->second.lagging.assign(x.lagging().begin(), x.lagging().end());
     known->second.disk = x.disk();
+    known->second.has_reported = true;
     if (x.has_resources())
       known->second.resources = x.resources();
   }

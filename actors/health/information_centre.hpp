@@ -95,6 +95,7 @@ struct information_centre_state {
     /// Has no size until the node reports one.
     proto::DiskSpace disk{};
     std::optional<proto::NodeResources> resources{};
+    bool has_reported = false;
   };
 
   /// A node that is dialled until it is heard from or refuses.

@@ -128,6 +128,9 @@ information_centre_state::list_nodes(const proto::NodesRequest& what) const {
     for (auto& note : list->explain(row.start.node, now()))
       node.add_notes(std::move(note));
     auto i = subscribers.find(row.start.node);
+    node.set_is_unreported(
+      row.state == node_state::healthy
+      && (i == subscribers.end() || !i->second.has_reported));
     if (i == subscribers.end())
       continue;
     for (auto& trouble : i->second.troubles)

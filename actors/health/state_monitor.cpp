@@ -141,8 +141,6 @@ void state_monitor_state::on_registered(const proto::RegistrationReply& x,
     return leave();
   if (x.limit_ms() > 0)
     limits.limit = std::chrono::milliseconds{x.limit_ms()};
-  // The limit counts from here on, and may be shorter than the old interval.
-  schedule_tick();
   // With longer pauses, this node could be silent for too long.
   auto longest
     = std::chrono::floor<std::chrono::milliseconds>(limits.interval());
@@ -152,7 +150,9 @@ void state_monitor_state::on_registered(const proto::RegistrationReply& x,
     "{} registered node {}; it is declared down after {} without a keep-alive",
     name, options.start.node, format_duration(limits.limit));
   cache->centre_found();
-  query();
+  // `coppice status` waits for the first report. The limit counts from here on,
+  // and may be shorter than the old interval.
+  on_tick(scheduled);
 }
 
 void state_monitor_state::lose(const std::string& why) {

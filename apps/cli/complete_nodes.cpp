@@ -10,13 +10,14 @@
 namespace coppice {
 
 result<proto::Reply> ask_complete_nodes(client& cluster,
-                                        std::chrono::milliseconds timeout) {
+                                        std::chrono::milliseconds timeout,
+                                        proto::NodesRequest::Part part) {
   auto deadline = std::chrono::steady_clock::now() + timeout;
   proto::Request request;
-  request.mutable_nodes();
+  request.mutable_nodes()->set_part(part);
   for (;;) {
     auto reply = cluster.ask(request);
-    if (!reply || !reply.value().is_cut_off())
+    if (!reply || !is_incomplete(reply.value()))
       return reply;
     // A note on a missing leader comes last.
     auto& notes = reply.value().nodes().notes();

@@ -16,6 +16,7 @@ namespace coppice {
 /// Asks for the nodes until every leader has contributed to the list.
 /// @returns Like `client::ask`; a refusal after *timeout*.
 result<proto::Reply> ask_complete_nodes(client& cluster,
-                                        std::chrono::milliseconds timeout);
+                                        std::chrono::milliseconds timeout,
+                                        proto::NodesRequest::Part part = {});
 
 } // namespace coppice

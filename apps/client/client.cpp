@@ -180,7 +180,7 @@ struct client::impl {
     return reply;
   }
 
-  /// Asks each other manager once, until one is in touch with all leaders.
+  /// Asks each other manager once, until one has a complete answer.
   std::optional<proto::Reply> ask_others(call& x) {
     // The last turn leads back to the manager that has answered.
     for (auto left = options.others.size(); !options.others.empty(); --left) {
@@ -190,7 +190,7 @@ struct client::impl {
         break;
       connected = dial(clock::now() + usual_dial.connect).has_value();
       auto reply = connected ? attempt(x, std::nullopt) : error{};
-      if (reply && !reply.value().has_error() && !reply.value().is_cut_off())
+      if (reply && !reply.value().has_error() && !is_incomplete(reply.value()))
         return std::move(reply.value());
     }
     return std::nullopt;
@@ -269,7 +269,7 @@ result<proto::Reply> client::ask(proto::Request request) {
   auto x = begin(std::move(request));
   auto asked = clock::now();
   auto reply = finish(x);
-  if (reply && reply.value().is_cut_off())
+  if (reply && reply.value().is_cut_off() && is_incomplete(reply.value()))
     if (auto better = impl_->ask_others(*x))
       reply = std::move(*better);
   if (reply)

@@ -53,7 +53,7 @@ result<proto::NodesReply> session::nodes() {
   if (!reply)
     return reply.error();
   auto& list = *reply.value().mutable_nodes();
-  if (reply.value().is_cut_off()
+  if (is_incomplete(reply.value())
       && std::ranges::none_of(list.nodes(), &proto::Node::worker))
     return complete_nodes(client_options{}.persistence);
   return std::move(list);

@@ -67,9 +67,10 @@ proto::Reply node_overview(proto::Reply list, proto::Reply work) {
   }
   for (auto& [name, x] : fleets)
     *out.add_fleets() = std::move(x);
-  list.set_is_cut_off(list.is_cut_off() || work.has_error());
   if (work.has_error())
     out.add_notes("Cannot tell what the nodes run: " + work.error().message());
+  if (work.has_error() && list.incomplete().empty())
+    list.set_incomplete(*out.notes().rbegin());
   return list;
 }
 

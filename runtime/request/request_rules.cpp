@@ -186,4 +186,8 @@ result<> select_failed(proto::ListRequest& x) {
   return ok();
 }
 
+bool is_incomplete(const proto::Reply& x) {
+  return x.has_incomplete() ? !x.incomplete().empty() : x.is_cut_off();
+}
+
 } // namespace coppice

@@ -74,4 +74,7 @@ uint32_t page_limit(const proto::ListRequest& x);
 /// @returns A clause that says with what that cannot be combined.
 result<> select_failed(proto::ListRequest& x);
 
+/// Returns whether an answer may lack something, or be out of date.
+bool is_incomplete(const proto::Reply& x);
+
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/status/manager_concerns.hpp"
 
 #include <algorithm>
 #include <map>
@@ -53,13 +54,6 @@ private:
   std::vector<proto::Concern> all_;
 };
 
-std::string join(const std::vector<std::string>& names) {
-  std::string out;
-  for (auto& x : names)
-    out += (out.empty() ? "" : ", ") + x;
-  return out;
-}
-
 std::string plural(uint64_t n, const std::string& what) {
   return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
 }
@@ -95,27 +89,16 @@ void look_at_groups(const proto::ShardsReply& x, const proto::NodesReply& nodes,
   }
 }
 
-void look_at_managers(const proto::ManagersReply& x, concerns& out) {
-  std::vector<std::string> missing;
-  auto votes = 0;
-  for (auto& manager : x.managers()) {
-    if (manager.removed() || manager.role() == proto::Manager::NONE)
-      continue;
-    ++votes;
-    if (!manager.connected() && manager.role() != proto::Manager::LEADER)
-      missing.push_back(manager.name());
-  }
-  if (missing.empty())
-    return;
-  auto spare = (votes - 1) / 2 - static_cast<int>(missing.size());
-  out.add(
-    proto::Concern::WARNING, 0,
-    std::to_string(missing.size()) + " of " + std::to_string(votes)
-      + " managers cannot be reached: " + join(missing)
-      + (spare > 0
-           ? ""
-           : ". If one more fails, nothing in the cluster can be changed"),
-    "coppice managers", "/v1/managers");
+/// Names the nodes that seem healthy, but have not reported to a new leader.
+void add_missing_reports(const proto::NodesReply& all, concerns& out) {
+  std::vector<std::string> names;
+  for (auto& x : all.nodes())
+    if (x.is_unreported() && !x.suspected() && x.fleet().empty())
+      names.push_back(x.name());
+  if (!names.empty())
+    out.add(unknown_concern("the state of these nodes is not known yet, "
+                            "because they have not reported to the leader: "
+                            + some_names(names)));
 }
 
 void look_at_node(const proto::Node& x, concerns& out) {
@@ -320,10 +303,24 @@ void look_at_workers(const cluster_look& x, concerns& out) {
 
 } // namespace
 
+proto::Concern unknown_concern(const std::string& text) {
+  proto::Concern out;
+  out.set_weight(proto::Concern::WARNING);
+  out.set_is_unknown(true);
+  out.set_text(text);
+  return out;
+}
+
+bool is_problem(const proto::Concern& x) {
+  return x.weight() != proto::Concern::NOTICE;
+}
+
 std::vector<proto::Concern> attention(const cluster_look& x) {
   concerns out;
   look_at_groups(x.shards, x.nodes, out);
-  look_at_managers(x.managers, out);
+  for (auto& y : manager_concerns(x))
+    out.add(y);
+  add_missing_reports(x.nodes, out);
   look_at_workers(x, out);
   for (auto& node : x.nodes.nodes())
     look_at_node(node, out);

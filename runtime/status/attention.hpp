@@ -19,6 +19,8 @@ struct cluster_look {
   proto::NodesReply nodes{};
   /// Managers as seen by the leader of the cluster group.
   proto::ManagersReply managers{};
+  /// The same for each other group, by its name.
+  std::map<std::string, proto::ManagersReply> group_managers{};
   proto::ShardsReply shards{};
   std::vector<proto::ServiceRow> services{};
   proto::RegenerationsReply regenerations{};
@@ -34,6 +36,12 @@ struct cluster_look {
   /// Reasons why no node can run a waiting task, by task id.
   std::map<std::string, std::string> reasons{};
 };
+
+/// Returns the concern for a check that has no result yet.
+proto::Concern unknown_concern(const std::string& text);
+
+/// Returns whether *x* makes `coppice status --check` fail.
+bool is_problem(const proto::Concern& x);
 
 /// Lists what is wrong or under way in a cluster, one sentence each: the worst
 /// first, and among equals the oldest first. Empty if all is well. Whatever

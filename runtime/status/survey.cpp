@@ -45,8 +45,8 @@ std::vector<proto::Request> survey::questions() {
 
 void survey::take(const proto::Request& asked, const proto::Reply& said) {
   if (said.has_error()) {
-    // The task may be gone already.
-    if (!asked.has_explain()
+    // The task may be gone already, or be another member's.
+    if ((!asked.has_explain() || passing_refusal(said, asked))
         && std::ranges::find(refusals_, said.error().message())
              == refusals_.end())
       refusals_.push_back(said.error().message());
@@ -67,8 +67,7 @@ void survey::take(const proto::Request& asked, const proto::Reply& said) {
                                said.credentials().concerns().end());
       return;
     case proto::Reply::kManagers:
-      look_.managers = said.managers();
-      return;
+      return take_managers(asked.managers().of_group(), said.managers());
     case proto::Reply::kServices:
       look_.services = {said.services().services().begin(),
                         said.services().services().end()};
@@ -120,6 +119,14 @@ void survey::ask_about_cluster() {
   open_.emplace_back().mutable_triggers()->set_limit(with_triggers_ ? 0 : 1);
 }
 
+void survey::take_managers(const std::string& group,
+                           const proto::ManagersReply& x) {
+  (group.empty() ? look_.managers : look_.group_managers[group]) = x;
+  if (group.empty())
+    for (auto& other : x.groups())
+      open_.emplace_back().mutable_managers()->set_of_group(other);
+}
+
 void survey::ask_for_reasons() {
   size_t n = 0;
   for (auto& item : look_.counts.items())
@@ -151,11 +158,14 @@ proto::Status survey::status() const {
   proto::Status out;
   for (auto& x : attention(look_))
     *out.add_concerns() = x;
-  for (auto& x : refusals_) {
-    auto& concern = *out.add_concerns();
-    concern.set_weight(proto::Concern::WARNING);
-    concern.set_text(x);
-  }
+  for (auto& x : refusals_)
+    *out.add_concerns() = unknown_concern(x);
+  if (auto i
+      = std::ranges::find_if(out.concerns(), &proto::Concern::is_unknown);
+      i != out.concerns().end())
+    out.set_incomplete(i->text());
+  else if (!has_all_leaders(look_.shards))
+    out.set_incomplete("a group has no leader, so most checks were not made");
   *out.mutable_work() = look_.counts.items();
   *out.mutable_needs() = look_.counts.needs();
   *out.mutable_fleets() = look_.nodes.fleets();

@@ -47,6 +47,8 @@ public:
 private:
   void ask_about_cluster();
 
+  void take_managers(const std::string& group, const proto::ManagersReply& x);
+
   void ask_for_reasons();
 
   void take_triggers(const proto::TriggersReply& x);

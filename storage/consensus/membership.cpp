@@ -59,6 +59,11 @@ std::optional<members> drop(const membership_facts& x, uint64_t id,
   return after;
 }
 
+bool is_ready(const membership_facts& x, uint64_t id) {
+  return contains(x.members, member_record{id, true})
+         && (x.file_voters.empty() || contains(x.file_voters, id));
+}
+
 /// Returns the former member of the same manager, if it is still in the group.
 std::optional<uint64_t> predecessor(const membership_facts& x, uint64_t id) {
   for (auto& y : x.members)
@@ -110,12 +115,26 @@ std::vector<proto::ManagerRow> known_managers(manager_sources x) {
   return result;
 }
 
+bool awaits_newcomer(const membership_facts& x) {
+  return std::ranges::any_of(x.wanted, [&](uint32_t tag) {
+    if (auto id = std::ranges::find(x.connected, tag, tag_of);
+        id != x.connected.end())
+      return !is_ready(x, *id);
+    return std::ranges::none_of(x.members, [&](auto& y) {
+      return tag_of(y.id) == tag && is_ready(x, y.id);
+    });
+  });
+}
+
 std::optional<std::vector<member_record>>
 next_members(const membership_facts& x) {
   auto is_removed
     = [&](uint64_t id) { return contains(x.removed, tag_of(id)); };
+  auto must_stay = [&](uint64_t id) {
+    return reachable(x, id) && is_ready(x, id) && awaits_newcomer(x);
+  };
   for (auto& y : x.members)
-    if (is_removed(y.id) || is_stillborn(x, y))
+    if ((is_removed(y.id) && !must_stay(y.id)) || is_stillborn(x, y))
       if (auto after = drop(x, y.id))
         return after;
   for (auto& y : x.members)

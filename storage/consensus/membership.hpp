@@ -62,7 +62,18 @@ struct membership_facts {
   /// Also gets the learner that is about to vote, or 0.
   std::function<bool(const std::vector<member_record>&, uint64_t)> has_data
     = [](auto&, auto) { return true; };
+
+  /// Tags of the managers that should vote.
+  std::vector<uint32_t> wanted{};
+
+  /// The voters of the group "files", which take the longest to get ready;
+  /// empty if they are not known.
+  std::vector<uint64_t> file_voters{};
 };
+
+/// Returns whether a manager that should vote is not ready. A removed voter
+/// then stays, unless it cannot be reached, or is not ready itself.
+bool awaits_newcomer(const membership_facts& x);
 
 /// Returns the next step to a group that has every manager that can be reached
 /// and none that was removed, or `nullopt` if there is none at the moment.

@@ -127,7 +127,7 @@ exit_code drain(context& ctx, const drain_order& x) {
   query.mutable_nodes();
   if (!ctx.ask(std::move(query), reply, code))
     return code;
-  if (reply.is_cut_off())
+  if (is_incomplete(reply))
     ctx.out << "Node " << printable(x.node)
             << " gets no tasks until 'coppice release " << printable(x.node)
             << "'; a leader is missing, so its tasks are unknown.\n";

@@ -37,7 +37,8 @@ void declare_environments(boost::program_options::options_description& x) {
 bool find_workers(context& ctx, std::vector<std::string>& out,
                   exit_code& code) {
   proto::Reply reply;
-  auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience);
+  auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience,
+                                   proto::NodesRequest::LIST);
   if (!ctx.take_reply(std::move(answer), reply, code))
     return false;
   for (auto& x : reply.nodes().nodes())

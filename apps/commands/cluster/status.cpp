@@ -7,6 +7,7 @@
 #include "runtime/status/survey.hpp"
 
 #include <algorithm>
+#include <thread>
 
 namespace po = boost::program_options;
 
@@ -16,8 +17,8 @@ namespace {
 
 void declare_status(po::options_description& x) {
   x.add_options()("json", "print one JSON object")(
-    "check",
-    "exit with 1 if there is a problem; informational notes do not count");
+    "check", "exit with 1 if there is a problem, or if something is not known "
+             "yet; informational notes do not count");
 }
 
 /// This is what users type first in an outage, so it must not wait for long.
@@ -26,29 +27,46 @@ client_options hasty(client_options x) {
   return x;
 }
 
-exit_code show_status(context& ctx, bool json, bool checks) {
-  client asker{hasty(ctx.connection())};
-  survey all{now_ms()};
-  for (auto open = all.questions(); !open.empty(); open = all.questions()) {
+/// How long to wait for the reports that a new leader does not have yet.
+constexpr auto report_timeout = std::chrono::seconds{4};
+
+result<survey> run_survey(client& asker) {
+  survey out{now_ms()};
+  for (auto open = out.questions(); !open.empty(); open = out.questions())
     for (auto& question : open) {
       auto reply = asker.ask(question);
       if (!reply)
-        return ctx.complain_of_silence(reply.error());
-      all.take(question, reply.value());
+        return reply.error();
+      out.take(question, reply.value());
     }
+  return out;
+}
+
+exit_code show_status(context& ctx, bool json, bool checks) {
+  client asker{hasty(ctx.connection())};
+  auto deadline
+    = std::chrono::steady_clock::now()
+      + std::min<client_options::ms>(report_timeout, ctx.connection().patience);
+  proto::Status status;
+  for (;; std::this_thread::sleep_for(std::chrono::milliseconds{200})) {
+    auto all = run_survey(asker);
+    if (!all)
+      return ctx.complain_of_silence(all.error());
     // The peer is not a manager.
-    if (all.look().shards.shards().empty() && !all.refusals().empty()) {
-      ctx.complain(all.refusals().front());
+    if (auto& x = all.value();
+        x.look().shards.shards().empty() && !x.refusals().empty()) {
+      ctx.complain(x.refusals().front());
       return exit_code::refused;
     }
+    status = all.value().status();
+    if (std::ranges::none_of(status.concerns(), &proto::Concern::is_unknown)
+        || std::chrono::steady_clock::now() >= deadline)
+      break;
   }
-  auto status = all.status();
   if (json)
     ctx.out << to_json(status) << "\n";
   else
     ctx.out << render_status(status, now_ms(), ctx.out_screen().columns);
-  auto is_problem
-    = [](auto& x) { return x.weight() != proto::Concern::NOTICE; };
   return checks && std::ranges::any_of(status.concerns(), is_problem)
            ? exit_code::work_failed
            : exit_code::success;

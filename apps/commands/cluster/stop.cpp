@@ -37,7 +37,7 @@ result<bool> is_listed_as_gone(client& cluster, const std::string& name) {
   for (auto& x : reply.value().nodes().nodes())
     if (x.name() == name)
       return x.state() == "left" || x.state() == "down";
-  if (reply.value().is_cut_off())
+  if (is_incomplete(reply.value()))
     return error{ec::not_leader, "a leader is missing"};
   return true;
 }
