@@ -30,6 +30,10 @@ constexpr auto stop_delay = std::chrono::milliseconds{100};
 /// How long a former leader may take to report the outcome of a change.
 constexpr auto last_word = std::chrono::seconds{2};
 
+/// Sent as `not_leader`, so that the node behaves as in an outage.
+constexpr auto namesake_cluster
+  = "the managers belong to another cluster of the same name";
+
 constexpr auto leader_lost_in_a_change
   = "the leading manager can no longer be reached, or no longer leads; whether "
     "the request took effect is unknown";
@@ -53,6 +57,8 @@ proto::Reply directory_state::stop_own_node() {
 caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
   if (x.has_stop())
     return stop_own_node();
+  if (!accepts_cluster_id(x.cluster_id()).value_or(true))
+    return refusal(ec::not_leader, namesake_cluster);
   if (auto allowed = check_fleet_rights(x); !allowed)
     return refusal(allowed.error());
   if (auto checked = check_request(x); !checked)
@@ -125,6 +131,12 @@ directory_state::on_hello(proto::Hello& x, worker_actor& from) {
     note_stray(x.node(), group);
     return refuse(ec::not_leader, not_leader(group).error().message());
   }
+  if (auto is_ours = accepts_cluster_id(x.cluster_id());
+      !is_ours.value_or(false))
+    return refuse(ec::not_leader,
+                  is_ours
+                    ? namesake_cluster
+                    : "this manager does not know the id of its cluster yet");
   self->request(lead->second.tracker, hello_timeout, std::move(x), from)
     .then(
       [answers = lead->second, promise](proto::Welcome& welcome) mutable {

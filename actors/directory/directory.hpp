@@ -10,11 +10,13 @@
 #include "files/chunks/manager_chunks.hpp"
 #include "files/chunks/peer_backlog.hpp"
 #include "runtime/health/disk_watch.hpp"
+#include "runtime/health/known_cluster.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/health/stray_watch.hpp"
 #include "runtime/members/member_rights.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
+#include "storage/rows/cluster_identity.hpp"
 #include "tls/keyring.hpp"
 
 #include <caf/actor_addr.hpp>
@@ -73,6 +75,8 @@ struct directory_options {
   std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
 
   manager_chunks_ptr chunks{};
+
+  known_cluster cluster_id = make_known_cluster();
 };
 
 /// The state of the DIRECTORY: handles of the actors that answer, here and on
@@ -149,6 +153,10 @@ struct directory_state {
 
   /// Returns whether this is one of several managers, and misses a leader.
   bool is_cut_off() const;
+
+  /// Returns whether the cluster accepts a node that remembers *id*; `nullopt`
+  /// if this manager cannot know.
+  std::optional<bool> accepts_cluster_id(uint64_t id);
 
   /// Sets `incomplete` and `is_cut_off` in an answer.
   void mark_incomplete(proto::Reply& x, bool is_stale) const;
@@ -513,6 +521,9 @@ struct directory_state {
 
   /// STATE_MONITOR of this node; set soon after the start.
   local_state_monitor_actor monitor;
+
+  /// Read from the tables until it has an id.
+  cluster_identity identity;
 };
 
 /// Answers requests at the node port, or says who does.

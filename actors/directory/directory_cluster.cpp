@@ -32,6 +32,19 @@ bool directory_state::read_cluster(
   return read.has_value();
 }
 
+std::optional<bool> directory_state::accepts_cluster_id(uint64_t id) {
+  if (id != 0 && identity.id == 0)
+    read_cluster(
+      [&](const table_view& view) { identity = get_cluster_identity(view); });
+  if (identity.accepts(id))
+    return true;
+  if (auto own = leads.find(cluster_group);
+      identity.id != 0 || (own != leads.end() && own->second.leads))
+    return false;
+  // Its replica lags or is damaged.
+  return id == *options.cluster_id ? std::optional{true} : std::nullopt;
+}
+
 uint32_t directory_state::shard_count() const {
   uint32_t result = 0;
   read_cluster([&](const table_view& view) {

@@ -57,6 +57,8 @@ information_centre_state::on_register(const proto::Registration& x,
     std::chrono::ceil<std::chrono::milliseconds>(options.limits.interval())
       .count());
   reply.set_limit_ms(options.limits.limit.count());
+  if (refuse_stranger(x, reply))
+    return reply;
   auto promise = self->make_response_promise<proto::RegistrationReply>();
   if (auto why = refuse(x)) {
     if (lives_elsewhere(x))
@@ -91,6 +93,7 @@ information_centre_state::on_register(const proto::Registration& x,
   propose(std::move(command),
           [this, start, from, reply,
            promise](const std::optional<proto::Error>& failed) mutable {
+            reply.set_cluster_id(cluster_id());
             if (failed)
               *reply.mutable_error() = *failed;
             else if (list->heard(start, now()) == admission::known)
@@ -188,6 +191,7 @@ information_centre_state::on_keep_alive(const proto::KeepAlive& x) {
   ack.set_admission(static_cast<uint32_t>(said));
   *ack.mutable_version() = to_message(list->table(x.node()).version());
   ack.set_state_ms(state_now());
+  ack.set_cluster_id(cluster_id());
   return ack;
 }
 
@@ -365,6 +369,7 @@ void information_centre_state::on_tick() {
   schedule_tick(self, options.limits.tick());
   check_lead();
   forget_gone();
+  cluster_id();
   for (auto& x : list->tick(now())) {
     declare_down(x, down_cause::silent);
     begin_dialling(x);

@@ -8,6 +8,7 @@
 #include "actors/links/node_prober.hpp"
 #include "actors/observed.hpp"
 #include "runtime/health/node_list.hpp"
+#include "storage/rows/cluster_identity.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>
@@ -226,6 +227,18 @@ struct information_centre_state {
     return self->clock().now();
   }
 
+  // -- the id of the cluster (information_centre_identity.cpp) ----------------
+
+  /// Returns the id, and has one drawn if there is none.
+  uint64_t cluster_id();
+
+  /// Refuses a node that belongs to another cluster of the same name.
+  /// @returns Whether it has done so.
+  bool refuse_stranger(const proto::Registration& x,
+                       proto::RegistrationReply& out);
+
+  void add_strangers(proto::NodesReply& out) const;
+
   // -- member variables -------------------------------------------------------
 
   static constexpr const char* name = "information_centre";
@@ -292,6 +305,14 @@ struct information_centre_state {
   /// Latest reason for refusing each node: it asks again and again, but the
   /// reason is logged once.
   std::map<std::string, std::string> refusals;
+
+  cluster_identity identity;
+  bool is_drawing_id = false;
+
+  /// Nodes that keep the work of another cluster: when and why each was
+  /// refused.
+  std::map<std::string, std::pair<caf::actor_clock::time_point, std::string>>
+    strangers;
 };
 
 /// Watches the nodes of the cluster; lives while this manager leads the cluster

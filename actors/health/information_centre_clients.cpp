@@ -141,6 +141,7 @@ information_centre_state::list_nodes(const proto::NodesRequest& what) const {
     if (row.state == node_state::healthy && i->second.resources)
       *node.mutable_resources() = *i->second.resources;
   }
+  add_strangers(out);
   for (auto& [node, at] : twins)
     if (now() - at < std::chrono::seconds{10})
       out.add_notes("A second node with the id " + node

@@ -92,6 +92,8 @@ void state_monitor_state::register_with(const directory_actor& x) {
   registration.set_incarnation(options.start.incarnation);
   registration.set_protocol(protocol_version);
   registration.set_is_twin(is_twin);
+  registration.set_cluster_id(*options.cluster_id);
+  registration.set_kept_work(kept_work);
   registration.set_card(place.card.SerializeAsString());
   // If a slow disk delays the registration further, the next try finds it.
   auto patience
@@ -123,6 +125,13 @@ void state_monitor_state::on_registered(const proto::RegistrationReply& x,
       forget_centre();
       return options.over();
     }
+    if (x.is_other_cluster()) {
+      // The next registration comes soon, and names the work.
+      auto named
+        = std::exchange(kept_work, options.meet_other_cluster(x.cluster_id()));
+      return named.empty() || kept_work.empty() ? lose(why.message)
+                                                : refused(why.message);
+    }
     is_twin |= why.code == ec::overloaded;
     if (why.code == ec::not_leader)
       return look_further(why.message);
@@ -133,6 +142,8 @@ void state_monitor_state::on_registered(const proto::RegistrationReply& x,
   if (!found)
     return lose("the manager's answer was incomplete");
   at = phase::registered;
+  kept_work.clear();
+  options.joined(x.cluster_id());
   options.registered();
   last_refusal.clear();
   centre = found;
@@ -259,6 +270,7 @@ void state_monitor_state::on_alive(const proto::KeepAliveAck& x,
   auto had_age = cache->age(now()).has_value();
   switch (static_cast<admission>(x.admission())) {
     case admission::known:
+      options.joined(x.cluster_id());
       cache->confirmed(from_message(x.version()), asked);
       cluster_time->set(x.state_ms() != 0 ? x.state_ms() : wall_clock_ms(),
                         now());

@@ -10,6 +10,7 @@
 #include "runtime/health/changes_parts.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/health_limits.hpp"
+#include "runtime/health/known_cluster.hpp"
 #include "runtime/health/node_cache.hpp"
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/task/search_pauses.hpp"
@@ -110,6 +111,17 @@ struct state_monitor_options {
   std::function<api_actor()> own_cluster = [] { return api_actor{}; };
   /// Seed for the jitter; 0 picks a random one.
   uint32_t seed = 0;
+
+  known_cluster cluster_id = make_known_cluster();
+
+  /// Called with the id of a cluster that has accepted this node.
+  std::function<void(uint64_t)> joined = [](uint64_t) {};
+
+  /// Called with the id of another cluster of the same name. Returns the work
+  /// for which the node stays away; empty if it will join, or does not know
+  /// yet.
+  std::function<std::string(uint64_t)> meet_other_cluster
+    = [](uint64_t) { return std::string{}; };
 };
 
 /// The state of STATE_MONITOR: this node's side of the protocol with the
@@ -244,6 +256,9 @@ struct state_monitor_state {
 
   /// Why this actor was told to exit.
   caf::error end_reason;
+
+  /// See `Registration`.
+  std::string kept_work;
 };
 
 /// Registers this node, keeps it alive, and knows the others. When told to

@@ -195,6 +195,7 @@ void cluster_link_state::send(const std::vector<uint64_t>& numbers) {
     tries.emplace_back(number, ++x.attempt);
     request.MergeFrom(x.request);
   }
+  request.set_cluster_id(*options.cluster_id);
   submits_in_flight += request.has_submit() ? 1 : 0;
   auto for_each_open = [this, tries, submits = request.has_submit()](auto fun) {
     for (size_t i = 0; i < tries.size(); ++i)

@@ -5,6 +5,7 @@
 
 #include "actors/group_messages.hpp"
 #include "actors/observed.hpp"
+#include "runtime/health/known_cluster.hpp"
 
 #include <caf/actor_addr.hpp>
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -53,6 +54,8 @@ struct cluster_link_options {
   /// Pauses between retries, doubled from the first to the last.
   std::chrono::milliseconds first_pause{25};
   std::chrono::milliseconds last_pause{200};
+
+  known_cluster cluster_id = make_known_cluster();
 };
 
 /// The state of CLUSTER_LINK. It retries as the client library does: where that

@@ -9,6 +9,7 @@
 #include "actors/links/cluster_link.hpp"
 #include "actors/links/peer_links.hpp"
 #include "actors/links/worker_link.hpp"
+#include "actors/node/cluster_binding.hpp"
 #include "actors/node/node_commands.hpp"
 #include "actors/node/node_leaving.hpp"
 #include "actors/node/node_manager.hpp"
@@ -24,6 +25,7 @@
 #include "actors/worker/environments/environment_list.hpp"
 #include "actors/worker/kinds/checksum.hpp"
 #include "actors/worker/kinds/reporter_file.hpp"
+#include "actors/worker/unsaved_work.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/values.hpp"
@@ -33,6 +35,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/consensus/replica_boot.hpp"
 
 #include <caf/actor_system.hpp>
@@ -89,6 +92,7 @@ public:
     options.disk = disk_;
     options.chunks = chunks_;
     options.strays = strays_;
+    options.cluster_id = binding_.id();
     options.keys = start_.security.keys;
     options.validity = config_.tls.validity;
     options.trust_keeper = port_.start_keeper();
@@ -122,6 +126,7 @@ public:
       start_triggers();
     }
     start_agent();
+    has_started_ = true;
     log::info("node {} (incarnation {}) serves on {}", config_.node.id,
               start_.incarnation, to_string(listening));
     if (start_.ready)
@@ -130,6 +135,7 @@ public:
   }
 
   void stop() override {
+    has_started_ = false;
     commands_.successor->has_begun = exit_code_ == node_exit::regenerate;
     tree_.close();
     // Stop the worker first: its commands need as much time as possible for
@@ -157,6 +163,34 @@ public:
   }
 
 private:
+  void restart() {
+    exit_code_ = node_exit::regenerate;
+    ::kill(::getpid(), SIGTERM);
+  }
+
+  /// See `state_monitor_options`. A restart makes a worker forget its attempts.
+  std::string meet_other_cluster(uint64_t id) {
+    if (!config_.node.roles.worker) {
+      *binding_.id() = 0;
+      return {};
+    }
+    if (!has_started_ || exit_code_ != 0)
+      return {};
+    auto work
+      = !services_->empty() ? "services" : describe_unsaved_work(config_);
+    if (work.empty() && commands_.pool->taken(true) > 0)
+      work = "running tasks";
+    if (!work.empty())
+      return work;
+    if (auto noted = binding_.switch_to(id); !noted)
+      return "a failing disk: " + to_valid_utf8(noted.error().message);
+    log::warn(
+      "node {} is idle, and restarts to join another cluster of the same name",
+      config_.node.id);
+    restart();
+    return {};
+  }
+
   /// Ends the process, which the keeper starts again.
   void give_up() {
     commands_.successor->has_begun = true;
@@ -233,6 +267,10 @@ private:
     options.limits.limit = config_.keepalive.limit;
     options.registered = [this] { is_registered_ = true; };
     options.over = [this] { give_up(); };
+    options.cluster_id = binding_.id();
+    options.joined = [this](uint64_t id) { binding_.confirm(id); };
+    options.meet_other_cluster
+      = std::bind_front(&node::meet_other_cluster, this);
     options.troubles = troubles_;
     options.disk = disk_;
     auto reserve
@@ -301,6 +339,7 @@ private:
 
   void start_cluster_link() {
     cluster_link_options ask;
+    ask.cluster_id = binding_.id();
     // Any manager can serve any request, so a manager uses its own DIRECTORY.
     ask.finder = config_.node.roles.manager
                    ? caf::actor_cast<manager_finder>(directory_)
@@ -403,6 +442,7 @@ private:
     options.kinds = kinds("");
     equip(options, false);
     options.finder = finder_;
+    options.cluster_id = binding_.id();
     options.is_registered = make_registration_check();
     worker_ = sys_.spawn(worker_node, std::move(options));
     tree_.hang("worker", worker_, true);
@@ -488,10 +528,7 @@ private:
     for (auto& part : parts_)
       if (auto check = part->slow_requests())
         options.has_slow_requests = std::move(check);
-    options.restart = [this] {
-      exit_code_ = node_exit::regenerate;
-      ::kill(::getpid(), SIGTERM);
-    };
+    options.restart = [this] { restart(); };
     agent_ = sys_.spawn(regeneration_agent, std::move(options));
     tree_.hang("regeneration_agent", agent_);
     self_->send(monitor_, caf::actor_cast<node_listener>(agent_));
@@ -521,6 +558,10 @@ private:
   const node_config& config_;
   node_start start_;
   node_code code_;
+  cluster_binding binding_{config_};
+
+  /// True from the end of `start` until `stop`.
+  std::atomic<bool> has_started_ = false;
   node_port port_;
   node_commands commands_{config_.node.roles.worker ? make_slot_pool(config_)
                                                     : nullptr};

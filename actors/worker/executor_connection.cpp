@@ -56,6 +56,7 @@ void executor_state::on_connect(uint64_t connection) {
 }
 
 void executor_state::perform(worker_actions::send_hello& x) {
+  x.request.set_cluster_id(*options.cluster_id);
   auto on_welcome = [this, sent = step.boot_time](
                       proto::Welcome& welcome, job_scheduler_actor& scheduler,
                       task_tracker_actor& tracker) {

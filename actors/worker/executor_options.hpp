@@ -10,6 +10,7 @@
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/disk_watch.hpp"
+#include "runtime/health/known_cluster.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/secret_store.hpp"
@@ -147,6 +148,8 @@ struct executor_options {
   bool threads = true;
   /// Nothing is offered while the folders of commands cannot be written.
   std::shared_ptr<const disk_watch> disk = std::make_shared<disk_watch>();
+
+  known_cluster cluster_id = make_known_cluster();
 };
 
 /// Returns how long an EXECUTOR may take to stop.

@@ -4,6 +4,7 @@
 // The events of the cluster group.
 
 #include "runtime/event/event_data.hpp"
+#include "storage/rows/cluster_identity.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/event_key_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
@@ -89,6 +90,9 @@ void index_events(table_view& view) {
 
 void apply_note(context ctx, const proto::NoteCommand& command,
                 proto::NoteOutcome& outcome) {
+  if (command.cluster_id() != 0
+      && get_format(ctx.view) >= lasting_changes_format)
+    return put_cluster_id(ctx.view, command.cluster_id());
   auto counts_managers = command.managers_size() > 0;
   if ((command.text().empty() && !counts_managers)
       || command.text().size() > max_note_bytes)
