@@ -178,7 +178,8 @@ result<> store_what_fits(const file_access& how, const attempt_context& at,
   auto store = object_writer::open(how);
   auto rest
     = store ? store_and_attach(
-        how, at, without_largest(xs, store.value().max_tree_bytes()), false)
+        how, at, without_largest(xs, store.value().limits().max_tree_bytes()),
+        false)
             : store.error();
   return !rest && may_pass(rest.error()) ? rest.error() : whole.error();
 }

@@ -28,8 +28,8 @@ public:
   /// Returns the size that the chunks of a tree of this size should have.
   uint32_t chunk_bytes(uint64_t tree_bytes) const;
 
-  uint64_t max_tree_bytes() const {
-    return terms_.max_tree_bytes();
+  const proto::StoreFilesReply& limits() const {
+    return terms_;
   }
 
   /// Checks that the store had space for *bytes* at its last reply.

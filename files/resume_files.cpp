@@ -143,7 +143,7 @@ result<> resume_files::check_fit(const file_access& how, bool adds_outputs,
   manifest entries;
   for (auto& x : found.value())
     entries.push_back(std::move(x.entry));
-  return check_size(entries, store.value().max_tree_bytes());
+  return check_size(entries, store.value().limits());
 }
 
 resume_files::saved resume_files::save_running(const file_access& how,

@@ -227,7 +227,7 @@ result<stored_files> store_files(const file_access& how,
     return to.error();
   manifest entries(xs.size());
   std::ranges::transform(xs, entries.begin(), &scanned_file::entry);
-  if (auto okay = check_size(entries, to.value().max_tree_bytes()); !okay)
+  if (auto okay = check_size(entries, to.value().limits()); !okay)
     return okay.error();
   stored_files out{measure(entries)};
   auto order = upload_order(xs, entries);

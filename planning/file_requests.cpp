@@ -184,6 +184,8 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
   proto::Reply out;
   auto& stored = *out.mutable_store_files() = x.files().stored();
   stored.set_max_tree_bytes(policy.max_tree_bytes);
+  stored.set_is_total_limit(!policy.bucket
+                            && policy.max_tree_bytes == policy.max_own_bytes);
   stored.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
                                     : policy.grace.count());
   stored.set_takes_parts(policy.takes_parts());

@@ -91,6 +91,7 @@ void state_replicator_state::watch_disk() {
                      "on its disk; free some space"
                    : "accepts new work again: its disk has enough free space");
   disk_full = full;
+  options.disk->set_short_of_space(full);
 }
 
 // -- damage -------------------------------------------------------------------
@@ -208,7 +209,7 @@ void state_replicator_state::yield_lead() {
   stuck = true;
   if (is_fit)
     log::info("{} transfers its leadership to another manager: this manager's "
-              "disk is slow or failing",
+              "disk is full, slow or failing",
               options.group);
 }
 

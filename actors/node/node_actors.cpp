@@ -28,6 +28,7 @@
 #include "actors/worker/unsaved_work.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
+#include "config/node/disk_troubles.hpp"
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/guarded.hpp"
@@ -176,8 +177,9 @@ private:
     }
     if (!has_started_ || exit_code_ != 0)
       return {};
-    auto work
-      = !services_->empty() ? "services" : describe_unsaved_work(config_);
+    auto work = !services_->empty() || (has_kept_services_ && !is_registered_)
+                  ? "services"
+                  : describe_unsaved_work(config_);
     if (work.empty() && commands_.pool->taken(true) > 0)
       work = "running tasks";
     if (!work.empty())
@@ -273,24 +275,22 @@ private:
       = std::bind_front(&node::meet_other_cluster, this);
     options.troubles = troubles_;
     options.disk = disk_;
-    auto reserve
-      = config_.node.roles.manager ? config_.storage.reserve_bytes : 0;
+    auto reserve = config_.storage.reserve_bytes;
     options.measure_disk
       = [dir = config_.data.dir, reserve] { return disk_space(dir, reserve); };
-    options.find_troubles
-      = [this, dir = config_.data.dir, reserve, known = start_.trouble] {
-          auto all = troubles_of(dir, reserve);
-          if (!known.empty())
-            all.push_back(known);
-          if (own_cluster_failed_)
-            all.emplace_back(
-              "it cannot start triggers locally; see its log for the reason");
-          add_troubles(config_, start_.security, all);
-          commands_.add_troubles(all);
-          for (auto& x : strays_->troubles(sys_.clock().now()))
-            all.push_back(std::move(x));
-          return all;
-        };
+    options.find_troubles = [this, known = start_.trouble] {
+      auto all = disk_troubles(config_);
+      if (!known.empty())
+        all.push_back(known);
+      if (own_cluster_failed_)
+        all.emplace_back(
+          "it cannot start triggers locally; see its log for the reason");
+      add_troubles(config_, start_.security, all);
+      commands_.add_troubles(all);
+      for (auto& x : strays_->troubles(sys_.clock().now()))
+        all.push_back(std::move(x));
+      return all;
+    };
     options.stop = start_.stop;
     options.parts = tree_.root();
     options.attach_host = [this] { return sessions_.with(std::identity{}); };
@@ -407,6 +407,7 @@ private:
     options.classes.try_emplace("counter",
                                 [] { return std::make_unique<counter>(); });
     options.launcher = commands_.launcher;
+    has_kept_services_ = !commands_.instances.empty();
     options.kept = std::move(commands_.instances);
     options.successor = commands_.successor;
     options.pool = commands_.pool;
@@ -562,6 +563,9 @@ private:
 
   /// True from the end of `start` until `stop`.
   std::atomic<bool> has_started_ = false;
+
+  /// The last incarnation has left processes of services running.
+  bool has_kept_services_ = false;
   node_port port_;
   node_commands commands_{config_.node.roles.worker ? make_slot_pool(config_)
                                                     : nullptr};

@@ -310,57 +310,6 @@ void abandon_restore(const fs::path& dir) {
     fs::remove_all(dir / name, ignored);
 }
 
-namespace {
-
-/// Time limit of the search for the largest file: keep-alives wait meanwhile.
-constexpr auto longest_search = std::chrono::milliseconds{50};
-
-std::string to_mib(uint64_t bytes) {
-  return std::to_string(bytes >> 20) + " MiB";
-}
-
-/// Returns a clause on the largest file in *dir*, and its task if it is output.
-std::string largest_file(const fs::path& dir) {
-  std::pair<uint64_t, fs::path> largest;
-  std::error_code err;
-  auto end_time = std::chrono::steady_clock::now() + longest_search;
-  for (fs::recursive_directory_iterator i{dir, err}, end;
-       !err && i != end && std::chrono::steady_clock::now() < end_time;
-       i.increment(err)) {
-    struct stat x {};
-    if (::lstat(i->path().c_str(), &x) == 0 && S_ISREG(x.st_mode))
-      largest = std::max(largest,
-                         {static_cast<uint64_t>(x.st_blocks) * 512, i->path()});
-  }
-  auto& [bytes, file] = largest;
-  if (bytes == 0)
-    return "";
-  auto task = file.parent_path();
-  auto whose = task.parent_path().filename() == "logs"
-                 ? ", the output of task " + task.filename().string()
-                 : "";
-  return "; the largest file there is '" + file.lexically_relative(dir).string()
-         + "' with " + to_mib(bytes) + whose;
-}
-
-} // namespace
-
-std::vector<std::string> troubles_of(const fs::path& dir,
-                                     uint64_t reserve_bytes) {
-  std::error_code err;
-  if (!is_data_folder(dir))
-    return {"its data folder '" + dir.string()
-            + "' was deleted while it ran: it accepts no new data, and what it "
-              "has is lost when it stops; save it with 'coppice backup'"};
-  auto disk = fs::space(dir, err);
-  if (err || disk.available >= reserve_bytes)
-    return {};
-  return {"the disk of its data folder '" + dir.string() + "' has only "
-          + to_mib(disk.available)
-          + " free; it accepts no new data below storage.reserve, "
-          + to_mib(reserve_bytes) + largest_file(dir)};
-}
-
 void mark_deleted(const fs::path& dir) {
   std::error_code ignored;
   fs::create_directories(dir, ignored);

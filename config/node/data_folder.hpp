@@ -53,11 +53,6 @@ result<uint64_t> next_incarnation(const std::filesystem::path& dir,
 /// Returns whether the disk of *dir* has no room even for small files.
 bool is_disk_full(const std::filesystem::path& dir);
 
-/// Returns what is wrong with the folder of a running node, one sentence each.
-/// @param reserve_bytes Space that should be free on its disk.
-std::vector<std::string> troubles_of(const std::filesystem::path& dir,
-                                     uint64_t reserve_bytes);
-
 /// Marks the place of a data folder that was deleted while its node ran, so
 /// that no node starts from scratch there unless a user wants it.
 void mark_deleted(const std::filesystem::path& dir);

@@ -7,6 +7,7 @@
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/size_text.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -56,7 +57,9 @@ result<> chunk_folder::check_free_disk_space(uint64_t bytes) const {
   return error{ec::storage_failure,
                "the disk of '" + dir_.parent_path().string()
                  + "' has no space for more files without going below "
-                   "storage.reserve; free some space"};
+                   "storage.reserve plus "
+                 + render_bytes(kept_free - reserve_bytes_)
+                 + " for the logs; free some space"};
 }
 
 result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {

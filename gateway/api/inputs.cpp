@@ -90,7 +90,7 @@ private:
   }
 
   step on_last_reply(const proto::StoreFilesReply& x) override {
-    if (auto okay = check_size(files_, x.max_tree_bytes()); !okay)
+    if (auto okay = check_size(files_, x); !okay)
       return {http::problem(okay.error()), {}, true};
     if (only_checks_ || answer_.missing_size() > 0 || !answer_.tree().empty())
       return store_stream::on_last_reply(x);

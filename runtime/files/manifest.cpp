@@ -143,7 +143,8 @@ proto::StoredTree measure(const manifest& xs) {
   return out;
 }
 
-result<> check_size(const manifest& xs, uint64_t max_bytes) {
+result<> check_size(const manifest& xs, const proto::StoreFilesReply& limits) {
+  auto max_bytes = limits.max_tree_bytes();
   auto bytes = measure(xs).bytes();
   if (bytes <= max_bytes)
     return ok();
@@ -159,7 +160,9 @@ result<> check_size(const manifest& xs, uint64_t max_bytes) {
              + render_bytes(x->size()) + ")";
   return error{ec::invalid_argument,
                render_bytes(bytes) + too_large_text + render_bytes(max_bytes)
-                 + ", see files.max_size); the largest: " + names};
+                 + (limits.is_total_limit() ? ", see files.max_total"
+                                            : ", see files.max_size")
+                 + "); the largest: " + names};
 }
 
 bool is_beyond_limits(const error& x) {

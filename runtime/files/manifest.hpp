@@ -51,7 +51,7 @@ proto::StoredTree measure(const manifest& xs);
 
 /// Checks the size of all files.
 /// @returns `invalid_argument` that names the largest ones.
-result<> check_size(const manifest& xs, uint64_t max_bytes);
+result<> check_size(const manifest& xs, const proto::StoreFilesReply& limits);
 
 /// Returns whether *x* is the error of `check_size` or `too_many_files`.
 bool is_beyond_limits(const error& x);

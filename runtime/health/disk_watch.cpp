@@ -50,6 +50,11 @@ void disk_watch::set_damaged_chunks(bool x) {
   has_damaged_chunks_ = x;
 }
 
+void disk_watch::set_short_of_space(bool x) {
+  std::unique_lock guard{lock_};
+  is_short_of_space_ = x;
+}
+
 void disk_watch::set_lagging(const std::string& group,
                              std::vector<std::string> names) {
   std::unique_lock guard{lock_};
@@ -70,7 +75,8 @@ void disk_watch::set_catching_up(bool x) {
 
 bool disk_watch::is_fit(time_point now) const {
   std::unique_lock guard{lock_};
-  return now >= probation_end_ && failure(now).empty() && !has_damage();
+  return now >= probation_end_ && failure(now).empty() && !has_damage()
+         && !is_short_of_space_;
 }
 
 bool disk_watch::fails(time_point now) const {

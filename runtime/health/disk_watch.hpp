@@ -55,6 +55,9 @@ public:
 
   void set_damaged_chunks(bool x);
 
+  /// Records whether less than `storage.reserve` is free.
+  void set_short_of_space(bool x);
+
   /// Records which managers lag behind in a group that this manager leads.
   void set_lagging(const std::string& group, std::vector<std::string> names);
 
@@ -117,6 +120,7 @@ private:
   time_point probation_end_ = time_point::min();
 
   bool has_damaged_chunks_ = false;
+  bool is_short_of_space_ = false;
 
   bool is_catching_up_ = false;
 
