@@ -11,6 +11,7 @@
 #include "runtime/request/request_table.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/text/spelling.hpp"
+#include "storage/query/blocked_tasks.hpp"
 #include "storage/query/people_query.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -307,6 +308,8 @@ void directory_state::count(const proto::Request& x, const reply_handler& f) {
       read_cluster([&](const table_view& view) {
         warn_of_waiting_parents(view, parent_slots, *out.mutable_counts());
       });
+    note_only_parents(*out.mutable_counts());
+    out.mutable_counts()->clear_parents();
     return out;
   };
   ask_all(all_shards(), x, merge, f);

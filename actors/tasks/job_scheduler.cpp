@@ -153,6 +153,8 @@ void job_scheduler_state::learn_kind(const std::string& kind) {
 
 caf::result<proto::Reply> job_scheduler_state::on_request(proto::Request& x) {
   switch (x.kind_case()) {
+    case proto::Request::kCounts:
+      return count(x);
     case proto::Request::kSubmit:
       return submit(x);
     case proto::Request::kDemand:

@@ -258,6 +258,9 @@ struct job_scheduler_state {
   /// Explains why a task is queued; asks the TASK_TRACKER about all others.
   caf::result<proto::Reply> explain(proto::Request& x);
 
+  /// Adds the tasks that can never start, and lets the TASK_TRACKER count.
+  caf::result<proto::Reply> count(proto::Request& x);
+
   void explain_product(const table_view& view, const task_id& id,
                        const proto::TaskRow& row, proto::ExplainReply& out);
 

@@ -47,6 +47,27 @@ caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
   return reply;
 }
 
+caf::result<proto::Reply> job_scheduler_state::count(proto::Request& x) {
+  auto& stuck = *x.mutable_counts()->mutable_stuck();
+  stuck.Clear();
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    std::map<uint32_t, bool> fits_no_node;
+    for (auto& y : get_queues(view)) {
+      auto [known, is_new] = fits_no_node.try_emplace(y.task_class);
+      if (is_new)
+        known->second = queue.explain(y.task_class).is_stuck();
+      if (known->second
+          || exceeded_cap(queue.shares().limits_of(y.product), {},
+                          size_of_class(view, y.task_class)))
+        for (auto& first : get_queued(view, y, 1))
+          stuck.Add(to_string(first.id));
+    }
+  });
+  if (!read)
+    return refusal(read.error());
+  return self->delegate(tracker, std::move(x));
+}
+
 std::string job_scheduler_state::explain_queued(const table_view& view,
                                                 const task_id& id,
                                                 uint32_t task_class) {

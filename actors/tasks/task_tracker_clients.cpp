@@ -16,6 +16,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/query/blocked_tasks.hpp"
 #include "storage/query/held_alerts.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/query/run_jobs.hpp"
@@ -198,10 +199,12 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
 
 proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
   return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
-    auto& out = *reply.mutable_counts() = count_work(view, wall_clock_ms());
+    auto& out = *reply.mutable_counts()
+      = count_work(view, wall_clock_ms(), {x.stuck().begin(), x.stuck().end()});
     warn_of_held_alerts(view, {state_now(), wall_clock_ms()}, out);
     warn_of_unsaved(book, out);
-    count_parent_slots(book, out);
+    note_pools_of_parents(view, count_parent_slots(book, out), out);
+    note_unmet_dependencies(view, out);
     note_idle_tasks(book, wall_clock_ms(), out);
     warn_of_futile_restarts(view, state_now(), out);
     if (x.by_product())

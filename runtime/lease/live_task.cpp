@@ -94,14 +94,18 @@ void warn_of_unsaved(const lease_book& book, proto::CountsReply& out) {
   x.set_about("/v1/tasks/" + id);
 }
 
-void count_parent_slots(const lease_book& book, proto::CountsReply& out) {
+std::vector<attempt_key> count_parent_slots(const lease_book& book,
+                                            proto::CountsReply& out) {
   // A task that polls for other tasks still uses a little CPU.
   auto is_waiting = [](auto& x) {
     return x.has_used_token && x.usage && x.usage->cpus() < 0.2;
   };
-  for (auto& key : book.select(is_waiting))
+  auto parents = book.select(is_waiting);
+  for (auto& key : parents)
     (*out.mutable_parent_slots())[key.task.product]
       += book.find(key)->usage->booked_cpus();
+  out.set_parents(static_cast<uint32_t>(parents.size()));
+  return parents;
 }
 
 } // namespace coppice

@@ -25,6 +25,8 @@ void warn_of_unsaved(const lease_book& book, proto::CountsReply& out);
 
 /// Sets `CountsReply.parent_slots`: the slots of idle attempts that probably
 /// wait for other tasks.
-void count_parent_slots(const lease_book& book, proto::CountsReply& out);
+/// @returns Those attempts.
+std::vector<attempt_key> count_parent_slots(const lease_book& book,
+                                            proto::CountsReply& out);
 
 } // namespace coppice

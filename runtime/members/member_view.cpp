@@ -102,7 +102,8 @@ void censor_notes(const proto::PersonRow& member, proto::Reply& x) {
   if (x.has_counts())
     keep_only(*x.mutable_counts()->mutable_concerns(), [&](auto& concern) {
       return std::ranges::any_of(member.products(), [&](auto& product) {
-        return concern.hint().ends_with(" --product " + product);
+        return concern.product() == product
+               || concern.hint().ends_with(" --product " + product);
       });
     });
   if (x.has_triggers())

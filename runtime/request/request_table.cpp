@@ -43,7 +43,7 @@ constexpr request_rule table[] = {
   {R::kLeaseTasks,    S::lease,      A::nobody,             A::client_desk,   at_once, E::confirmed,  W::op},
   {R::kClientLease,   S::tasks,      A::nobody,             A::client_desk,   at_once, E::confirmed,  W::op},
   {R::kNodes,         S::everywhere, A::information_centre, A::job_scheduler, barrier, E::none,       W::viewer},
-  {R::kCounts,        S::everywhere, A::nobody,             A::task_tracker,  barrier, E::none,       W::viewer},
+  {R::kCounts,        S::everywhere, A::nobody,             A::job_scheduler, barrier, E::none,       W::viewer},
   {R::kUsage,         S::everywhere, A::nobody,             A::task_tracker,  barrier, E::none,       W::viewer},
   {R::kDemand,        S::everywhere, A::nobody,             A::job_scheduler, at_once, E::none,       W::node},
   {R::kRelease,       S::everywhere, A::information_centre, A::job_scheduler, barrier, E::repeatable, W::op},

@@ -33,6 +33,9 @@ inline constexpr auto oversized_warning
 /// The same for one that fails its visitors.
 inline constexpr auto failing_warning = "it answers most requests with 5xx";
 
+/// A service that fails this often in a short time keeps crashing.
+inline constexpr int crash_loop_failures = 3;
+
 /// Checks the name of a service: 1 to 64 characters of [A-Za-z0-9._-].
 /// @returns `ec::invalid_argument` with the reason.
 result<> check_service_name(std::string_view x);

@@ -200,6 +200,20 @@ void look_at_revisions(const proto::ServiceRow& x, concerns& out) {
         "show");
 }
 
+/// Names a service that keeps crashing, although it may be up at the moment.
+void add_crash_loop(const proto::ServiceRow& x, int64_t now_ms, concerns& out) {
+  if (x.removed() || x.stopped() || x.failed_ms_size() < crash_loop_failures
+      || x.failed_ms(0) < now_ms - crash_period_ms
+      || x.failing_revision() != x.revision())
+    return;
+  auto& name = x.spec().name();
+  out.add(proto::Concern::WARNING, 0,
+          "service " + name + " has crashed at least "
+            + std::to_string(crash_loop_failures)
+            + " times in the last 10 minutes",
+          "coppice service logs " + name, "/v1/services/" + name);
+}
+
 void look_at_service(const proto::ServiceRow& x, concerns& out) {
   look_at_revisions(x, out);
   if (x.removed() || x.stopped())
@@ -329,8 +343,10 @@ std::vector<proto::Concern> attention(const cluster_look& x) {
   for (auto& loss = x.shards.lost_data(); auto& note : x.nodes.notes())
     if (loss.empty() || note.find(loss) == std::string::npos)
       out.add(proto::Concern::WARNING, 0, note);
-  for (auto& service : x.services)
+  for (auto& service : x.services) {
     look_at_service(service, out);
+    add_crash_loop(service, x.now_ms, out);
+  }
   look_at_regenerations(x, out);
   look_at_work(x, out);
   for (auto& others : {x.triggers, x.credentials, plain_concerns(x.nodes)})

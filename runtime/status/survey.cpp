@@ -129,10 +129,11 @@ void survey::take_managers(const std::string& group,
 
 void survey::ask_for_reasons() {
   size_t n = 0;
-  for (auto& item : look_.counts.items())
-    for (auto& id : item.first())
-      if (++n <= most_reasons)
-        open_.emplace_back().mutable_explain()->set_id(id);
+  for (auto are_stuck : {true, false})
+    for (auto& item : look_.counts.items())
+      for (uint32_t i = 0; auto& id : item.first())
+        if ((i++ < item.stuck()) == are_stuck && ++n <= most_reasons)
+          open_.emplace_back().mutable_explain()->set_id(id);
 }
 
 void survey::take_triggers(const proto::TriggersReply& x) {

@@ -23,17 +23,21 @@ std::string edge_key(task_list where, const dependency_edge& x) {
          + to_bytes(static_cast<uint8_t>(x.needs));
 }
 
+/// @param first Absent for the edges of all tasks.
 std::vector<dependency_edge> get_edges(const table_view& view, task_list where,
-                                       const task_id& first, size_t limit) {
+                                       const std::optional<task_id>& first,
+                                       size_t limit) {
   std::vector<dependency_edge> out;
-  auto prefix = edge_prefix(where, first);
+  auto prefix = first ? edge_prefix(where, *first)
+                      : to_bytes(static_cast<uint8_t>(where));
   for_each_row(view, table::task_list, prefix, [&](std::string_view key, auto) {
-    if (key.size() != prefix.size() + task_key_size + 1) {
+    if (key.size() != 2 * task_key_size + 2) {
       fail_row(view, table::task_list, key);
       return false;
     }
     auto& x = out.emplace_back(
-      dependency_edge{first, task_id_from_key(key.substr(prefix.size())),
+      dependency_edge{task_id_from_key(key.substr(1)),
+                      task_id_from_key(key.substr(1 + task_key_size)),
                       static_cast<proto::RunIf>(key.back())});
     if (where == task_list::dependants)
       std::swap(x.waiting, x.awaited);
@@ -69,6 +73,11 @@ get_dependencies(const table_view& view, const task_id& waiting, size_t limit) {
 std::vector<dependency_edge> get_dependants(const table_view& view,
                                             const task_id& awaited) {
   return get_edges(view, task_list::dependants, awaited, SIZE_MAX);
+}
+
+std::vector<dependency_edge> get_all_dependencies(const table_view& view,
+                                                  size_t limit) {
+  return get_edges(view, task_list::dependants, std::nullopt, limit);
 }
 
 } // namespace coppice

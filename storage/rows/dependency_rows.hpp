@@ -36,4 +36,8 @@ std::vector<dependency_edge> get_dependencies(const table_view& view,
 std::vector<dependency_edge> get_dependants(const table_view& view,
                                             const task_id& awaited);
 
+/// Returns up to *limit* dependencies, ordered by the tasks that they await.
+std::vector<dependency_edge> get_all_dependencies(const table_view& view,
+                                                  size_t limit);
+
 } // namespace coppice

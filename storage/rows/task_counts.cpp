@@ -171,8 +171,22 @@ private:
     items_;
 };
 
+/// Adds the first task of a queue. Those that can never start displace others.
+void add_first_task(const std::string& id, bool is_stuck,
+                    proto::CountsReply::Item& out) {
+  out.add_first(id);
+  if (auto front = static_cast<int>(out.stuck());
+      is_stuck && front < max_first_ids) {
+    out.mutable_first()->SwapElements(front, out.first_size() - 1);
+    out.set_stuck(out.stuck() + 1);
+  }
+  if (out.first_size() > max_first_ids)
+    out.mutable_first()->RemoveLast();
+}
+
 /// Adds the tasks of a queue, and the pieces that will follow them into it.
 void count_queue(const table_view& view, const queue_name& name,
+                 const std::set<std::string>& stuck,
                  proto::CountsReply::Item& out, need_table& needs) {
   // A distributed job with unqueued pieces has more than this many in the
   // queue, so sampling at this stride finds it.
@@ -190,8 +204,10 @@ void count_queue(const table_view& view, const queue_name& name,
         && !whole->job().closed())
       n += whole->job().pieces() - whole->job().begun();
   }
-  if (out.first_size() < max_first_ids && !queued.empty())
-    out.add_first(to_string(queued[0].id));
+  if (!queued.empty()) {
+    auto first = to_string(queued[0].id);
+    add_first_task(first, stuck.contains(first), out);
+  }
   out.set_waiting(out.waiting() + n);
   if (auto row = get_class(view, name.task_class))
     needs.add(*row, n);
@@ -273,12 +289,14 @@ void count_lost(table_view& view, std::string_view cause, uint64_t ms) {
   put_message(view, table::meta, lost_time_row_key, all);
 }
 
-proto::CountsReply count_work(const table_view& view, int64_t now_ms) {
+proto::CountsReply count_work(const table_view& view, int64_t now_ms,
+                              const std::set<std::string>& stuck) {
   proto::CountsReply out;
   work_table all{view};
   need_table needs;
   for (auto& name : get_queues(view))
-    count_queue(view, name, all.at(name.product, name.task_class), needs);
+    count_queue(view, name, stuck, all.at(name.product, name.task_class),
+                needs);
   needs.write(out);
   for (auto& x : get_all_live(view))
     if (auto row = get_task(view, x.id)) {
@@ -356,6 +374,7 @@ void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
       add_hour(*i, x.succeeded(), x.failed(), x.cancelled());
   }
   std::ranges::sort(*to.mutable_hours(), {}, &hourly_end_counts::at_ms);
+  to.set_parents(to.parents() + more.parents());
   for (auto& x : more.items()) {
     auto& items = *to.mutable_items();
     auto i = std::find_if(items.begin(), items.end(), [&](auto& y) {
@@ -368,9 +387,8 @@ void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
     i->set_running(i->running() + x.running());
     i->set_waiting(i->waiting() + x.waiting());
     i->set_more_wait(i->more_wait() || x.more_wait());
-    for (auto& id : x.first())
-      if (i->first_size() < max_first_ids)
-        i->add_first(id);
+    for (uint32_t n = 0; auto& id : x.first())
+      add_first_task(id, n++ < x.stuck(), *i);
     i->set_succeeded(i->succeeded() + x.succeeded());
     i->set_failed(i->failed() + x.failed());
     i->set_cancelled(i->cancelled() + x.cancelled());

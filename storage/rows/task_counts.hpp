@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -42,7 +43,9 @@ void count_lost(table_view& view, std::string_view cause, uint64_t ms);
 
 /// Counts the work of a shard.
 /// @param now_ms Unix time in milliseconds.
-proto::CountsReply count_work(const table_view& view, int64_t now_ms);
+/// @param stuck See `CountsRequest`.
+proto::CountsReply count_work(const table_view& view, int64_t now_ms,
+                              const std::set<std::string>& stuck = {});
 
 /// Adds the totals of each product, and how long its tasks have waited.
 /// @param state_ms The state time of the shard.

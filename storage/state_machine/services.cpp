@@ -276,6 +276,15 @@ void note_failure(service_change& x, proto::ServiceRow& row,
                   const proto::ServicePlace& place) {
   row.set_failures(row.failures() + 1);
   row.set_last_failure(place.why());
+  if (get_format(x.ctx.view) >= lasting_changes_format) {
+    auto& dates = *row.mutable_failed_ms();
+    if (row.failing_revision() != place.revision())
+      dates.Clear();
+    if (dates.size() >= crash_loop_failures)
+      dates.erase(dates.begin());
+    dates.Add(x.ctx.date_ms);
+    row.set_failing_revision(place.revision());
+  }
   auto instance = std::to_string(place.instance());
   x.tell(place.node(),
          '/' + instance + " failed on node " + place.node() + ": "
