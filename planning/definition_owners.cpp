@@ -88,4 +88,29 @@ result<> check_flow_owners(const table_view& view, const std::string& owner,
   return ok();
 }
 
+proto::FlowsReply find_origins(const table_view& view,
+                               const proto::Request& x) {
+  auto caller = owner_named_by(x.by());
+  const std::set files(x.flows().files().begin(), x.flows().files().end());
+  const std::set sources(x.flows().sources().begin(),
+                         x.flows().sources().end());
+  proto::FlowsReply out;
+  for_each_definition_behind(view, "", [&](auto& row) {
+    if (row.owner() != caller
+        || (!files.contains(row.file())
+            && !sources.contains(row.trigger().source())))
+      return true;
+    auto& y = *out.add_origins();
+    y.set_kind(row.has_trigger()    ? proto::DefinitionOrigin::TRIGGER
+               : row.has_calendar() ? proto::DefinitionOrigin::CALENDAR
+                                    : proto::DefinitionOrigin::FLOW);
+    y.set_name(row.has_trigger()    ? row.trigger().name()
+               : row.has_calendar() ? row.calendar().name()
+                                    : row.flow().name());
+    y.set_file(row.file());
+    return true;
+  });
+  return out;
+}
+
 } // namespace coppice

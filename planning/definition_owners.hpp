@@ -25,4 +25,7 @@ result<std::vector<std::string>> check_owners(const table_view& view,
 result<> check_flow_owners(const table_view& view, const std::string& owner,
                            const proto::FlowRun& x);
 
+/// Answers a request for the definitions that its author has from some files.
+proto::FlowsReply find_origins(const table_view& view, const proto::Request& x);
+
 } // namespace coppice

@@ -359,7 +359,7 @@ struct directory_state {
 
   // -- parts: flows (directory_flows.cpp) -------------------------------------
 
-  proto::Reply flows(const proto::FlowsRequest& x) const;
+  proto::Reply flows(const proto::Request& request) const;
 
   /// Creates a task that runs a flow, and submits it.
   void start_run(const proto::Request& x, const reply_handler& f);

@@ -8,6 +8,7 @@
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "runtime/access/client_rights.hpp"
+#include "runtime/group_name.hpp"
 #include "runtime/members/member_view.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
@@ -28,6 +29,7 @@ constexpr size_t max_trees_per_check = 1'000;
 /// verified, which costs a query to a worker.
 bool depends_on_author(const proto::Request& x) {
   return x.list().mine()
+         || x.flows().files_size() + x.flows().sources_size() > 0
          || (!changes_nothing(x) && !x.has_store_files()
              && !x.has_client_lease() && !x.has_lease_tasks()
              && (!x.has_attach() || opens_session(x.attach())));

@@ -129,7 +129,7 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
     return check_in(to, x.check_in(), f);
   auto reply = x.has_events()          ? events(x.events())
                : x.has_renew()         ? renew(x.renew())
-               : x.has_flows()         ? flows(x.flows())
+               : x.has_flows()         ? flows(x)
                : x.has_regenerations() ? regenerations(x.regenerations())
                : x.has_tokens()        ? tokens(x)
                : x.has_people()        ? people()

@@ -5,6 +5,7 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
+#include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/group_name.hpp"
@@ -18,10 +19,15 @@
 
 namespace coppice {
 
-proto::Reply directory_state::flows(const proto::FlowsRequest& x) const {
+proto::Reply directory_state::flows(const proto::Request& request) const {
+  auto& x = request.flows();
   proto::Reply reply;
   auto& out = *reply.mutable_flows();
   auto read = read_cluster([&](const table_view& view) {
+    if (x.files_size() + x.sources_size() > 0) {
+      out = find_origins(view, request);
+      return;
+    }
     auto add = [&](proto::DefinitionRow row) {
       auto& item = *out.add_flows();
       item.set_jobs(static_cast<uint32_t>(row.flow().jobs_size()));

@@ -172,6 +172,7 @@ trigger_scheduler_state::change(const proto::Request& asked) {
   proto::Command command;
   command.set_by(owner_named_by(asked.by()));
   *command.mutable_definition() = x;
+  command.mutable_definition()->clear_cluster_since_events();
   auto promise = self->make_response_promise<proto::Reply>();
   self->request(replicator, caf::infinite, std::move(command))
     .then(

@@ -156,7 +156,13 @@ proto::DefinitionCommand mirror_command(const table_view& view,
     auto key = definition_key(row);
     auto own = get_row(view, key);
     wanted.insert(key);
-    if (!own || !has_same_work(*own, row))
+    auto has_other_start
+      = row.since_event() != (own ? own->cluster_since_event() : 0)
+        && (row.has_trigger() || row.flow().has_trigger());
+    if (has_other_start)
+      (*out.mutable_cluster_since_events())[trigger_in(row).name()]
+        = row.since_event();
+    if (!own || !has_same_work(*own, row) || has_other_start)
       put(row, out);
     if (row.paused() != (own && own->paused()))
       *(row.paused() ? out.add_pause() : out.add_resume())

@@ -16,6 +16,7 @@
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 #include <vector>
 
@@ -91,7 +92,9 @@ void event_planner::begin(const table_view& view, int64_t now) {
 }
 
 void event_planner::set(const proto::Trigger& x, uint64_t since,
-                        const firing_place& here) {
+                        const firing_place& here, uint64_t cluster_since) {
+  if (cluster_since != 0)
+    cluster_since_[x.name()] = cluster_since;
   auto& on = x.schedule().on();
   awaited_.set(x.name(),
                here.node.empty()
@@ -104,8 +107,20 @@ void event_planner::set(const proto::Trigger& x, uint64_t since,
     condition_bytes_[x.name()] = x.schedule().ByteSizeLong();
 }
 
+bool event_planner::predates(const proto::Event& x,
+                             const std::string& trigger) const {
+  auto since = cluster_since_.find(trigger);
+  // The cluster repeats only events that the trigger has been waiting with.
+  if (since == cluster_since_.end()
+      || x.name().starts_with(repeated_event_prefix))
+    return false;
+  auto number = std::strtoull(x.key().c_str(), nullptr, 10);
+  return number != 0 && number <= since->second;
+}
+
 void event_planner::erase(const std::string& trigger) {
   late_.erase(trigger);
+  cluster_since_.erase(trigger);
   condition_bytes_.erase(trigger);
   awaited_.erase(trigger);
   // The trigger's queue must see this change before a later change hides it.
@@ -196,7 +211,7 @@ event_planner::take_events(const table_view& view) {
       return true;
     auto shared = std::make_shared<const proto::Event>(x);
     for (auto& [trigger, since] : *found)
-      if (x.number() > since) {
+      if (x.number() > since && !predates(x, trigger)) {
         out[trigger].push_back(shared);
         count += cost_of(trigger, x);
       }
@@ -217,7 +232,8 @@ event_planner::look_back(const table_view& view,
     return out;
   for_each_event(view, row->since_event(), [&](auto& x) {
     auto* found = awaited_.find(event_name(x));
-    if (x.number() <= seen_ && found && found->contains(trigger))
+    if (x.number() <= seen_ && found && found->contains(trigger)
+        && !predates(x, trigger))
       out.push_back(std::make_shared<const proto::Event>(x));
     return x.number() < seen_;
   });

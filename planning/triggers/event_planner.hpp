@@ -34,7 +34,9 @@ public:
   /// Records which events a trigger waits for.
   /// @param since Number of the last event that does not count.
   /// @param here Where the trigger starts.
-  void set(const proto::Trigger& x, uint64_t since, const firing_place& here);
+  /// @param cluster_since See `DefinitionRow::cluster_since_event`.
+  void set(const proto::Trigger& x, uint64_t since, const firing_place& here,
+           uint64_t cluster_since = 0);
 
   void erase(const std::string& trigger);
 
@@ -74,6 +76,10 @@ public:
   uint64_t handled() const;
 
 private:
+  /// Returns whether a node has received an event that the real cluster had
+  /// before *trigger* existed.
+  bool predates(const proto::Event& x, const std::string& trigger) const;
+
   using event_list = std::vector<event_queue::event_ptr>;
 
   /// Hands new events to the queues of their triggers.
@@ -111,6 +117,9 @@ private:
 
   /// When to plan each queue that is not open.
   due_list turns_;
+
+  /// By trigger; see `set`.
+  std::map<std::string, uint64_t> cluster_since_;
 };
 
 } // namespace coppice

@@ -149,7 +149,8 @@ void trigger_planner::set(const table_view& view,
     absent_.insert(trigger.name());
   // The cluster keeps the events for which nodes may have to wait.
   if (!row.paused() && (is_here || desk_.here.node.empty()))
-    events_.set(trigger, row.since_event(), desk_.here);
+    events_.set(trigger, row.since_event(), desk_.here,
+                row.cluster_since_event());
   if (row.paused() || !is_here)
     return triggers_.set(trigger.name(), {});
   auto delay = delay_of(trigger);

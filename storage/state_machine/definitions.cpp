@@ -93,6 +93,7 @@ proto::DefinitionRow changed_row(context ctx, definition_kind what,
     = get_definition(ctx.view, what, name).value_or(proto::DefinitionRow{});
   row.set_revision(row.revision() + 1);
   row.set_changed_ms(ctx.date_ms);
+  row.clear_file();
   if (keeps_people(ctx))
     row.set_owner(ctx.effects.by.value_or(""));
   return row;
@@ -139,6 +140,31 @@ void put(context ctx, const proto::Calendar& x) {
   auto row = changed_row(ctx, definition_kind::calendar, x.name());
   *row.mutable_calendar() = x;
   put_definition(ctx.view, row);
+}
+
+void set_origins(context ctx, const proto::DefinitionCommand& command) {
+  for (auto& [name, event] : command.cluster_since_events())
+    if (auto row = get_trigger(ctx.view, name)) {
+      row->set_cluster_since_event(event);
+      put_definition(ctx.view, *row);
+    }
+  if (command.origins().empty()
+      || get_format(ctx.view) < lasting_changes_format)
+    return;
+  for (auto& x : command.origins()) {
+    auto kind = x.kind() == proto::DefinitionOrigin::FLOW
+                  ? definition_kind::flow
+                : x.kind() == proto::DefinitionOrigin::TRIGGER
+                  ? definition_kind::trigger
+                  : definition_kind::calendar;
+    auto row = x.name().size() <= max_flow_name_bytes
+                 ? get_definition(ctx.view, kind, x.name())
+                 : std::nullopt;
+    if (row && row->owner() == ctx.effects.by.value_or("")) {
+      row->set_file(x.file());
+      put_definition(ctx.view, *row);
+    }
+  }
 }
 
 /// Pauses or resumes a trigger.
@@ -236,6 +262,7 @@ void apply_definition(context ctx, const proto::DefinitionCommand& command,
     set_paused(ctx, name, true);
   for (auto& name : command.resume())
     set_paused(ctx, name, false);
+  set_origins(ctx, command);
   if (command.handled_ms() > 0)
     put_handled(ctx.view, std::min(command.handled_ms(), max_time_ms));
   if (get_format(ctx.view) < events_format)

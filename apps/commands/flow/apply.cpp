@@ -6,13 +6,16 @@
 #include "apps/render/text.hpp"
 #include "config/definitions/definition_changes.hpp"
 #include "config/definitions/definition_file.hpp"
+#include "config/definitions/definition_origins.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/stable_hash.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -33,6 +36,8 @@ void declare_apply(po::options_description& x) {
   x.add_options()("check", "only check the files; needs no cluster")(
     "diff", "only show which jobs and keys would change; input files are "
             "uploaded for the comparison")(
+    "prune", "remove the definitions that you applied from these files "
+             "earlier, and that are missing from them")(
     "strict", "treat warnings as errors: apply nothing if there is one");
 }
 
@@ -43,6 +48,8 @@ struct apply_input {
   std::vector<std::string> warnings;
   bool is_strict = false;
   bool is_diff = false;
+  bool prunes = false;
+  definition_origins origins;
   /// The file that defines each flow, and each trigger or calendar, by name.
   std::map<std::string, std::string> flow_files;
   std::map<std::string, std::string> other_files;
@@ -244,6 +251,41 @@ std::vector<std::string> find_other_sources(const proto::DefinitionCommand& x,
   return out;
 }
 
+/// Returns `DefinitionOrigin::file`.
+uint64_t id_of_file(const std::string& file) {
+  std::error_code err;
+  auto path = std::filesystem::absolute(file, err).lexically_normal();
+  if (file == "-" || path == "/dev/stdin"
+      || path.parent_path().filename() == "fd" || !is_regular_file(path, err))
+    return 0;
+  auto user = user_at_host();
+  return stable_hash(user.substr(user.rfind('@') + 1) + ':' + path.string())
+         | 1;
+}
+
+/// Names the definitions that have left the files, or adds their removal.
+exit_code add_leftovers(context& ctx, const apply_input& order,
+                        proto::DefinitionCommand& change,
+                        std::string& summary) {
+  auto code = exit_code::success;
+  if ((order.prunes
+       && !ctx.expect_format({lasting_changes_format, "--prune"}, code))
+      || ctx.find_format(lasting_changes_format, code) < lasting_changes_format)
+    return code;
+  proto::Request request;
+  proto::Reply reply;
+  *request.mutable_flows() = order.origins.request();
+  if (request.flows().ByteSizeLong() > 0 && !ctx.ask(request, reply, code))
+    return code;
+  auto [removed, notes]
+    = order.origins.complete(reply.flows(), order.prunes, change);
+  for (auto& line : removed)
+    summary += printable(line) + '\n';
+  for (auto& line : notes)
+    ctx.complain("note: " + line);
+  return code;
+}
+
 exit_code apply_all(context& ctx, apply_input order) {
   auto& all = order.all;
   local_inputs inputs;
@@ -276,10 +318,18 @@ exit_code apply_all(context& ctx, apply_input order) {
                *change.mutable_put_triggers(), summary);
   take_changes(*all.mutable_put_calendars(), known.calendars,
                *change.mutable_put_calendars(), summary);
-  proto::Reply reply;
-  if (change.ByteSizeLong() > 0 && !order.is_diff
-      && !ctx.ask(std::move(request), reply, code))
+  auto is_unchanged = change.ByteSizeLong() == 0;
+  if (code = add_leftovers(ctx, order, change, summary);
+      code != exit_code::success)
     return code;
+  proto::Reply reply;
+  if (change.ByteSizeLong() > 0 && !order.is_diff) {
+    auto answer = ctx.cluster().ask(std::move(request));
+    // Even a viewer may apply files that change nothing.
+    if ((!is_unchanged || order.prunes || !answer)
+        && !ctx.take_reply(std::move(answer), reply, code))
+      return code;
+  }
   ctx.out << summary;
   if (order.is_diff)
     ctx.complain("nothing was applied");
@@ -351,6 +401,10 @@ result<action> prepare_apply(const arguments& args) {
   if (order.is_diff && args.has("check"))
     return usage_error(
       "--diff needs a cluster, so it does not work with --check");
+  order.prunes = args.has("prune");
+  if (order.prunes && args.has("check"))
+    return usage_error(
+      "--prune needs a cluster; --diff --prune shows what it would remove");
   auto& flows = order.flow_files;
   auto& others = order.other_files;
   for (auto& file : args.words) {
@@ -363,6 +417,11 @@ result<action> prepare_apply(const arguments& args) {
                        add_names(change.put_calendars(), file, others)})
       if (!okay)
         return okay.error();
+    auto id = id_of_file(file);
+    if (id == 0 && order.prunes)
+      return usage_error(
+        "--prune works only with files, not with standard input or a pipe");
+    order.origins.add(file, id, change);
     order.all.MergeFrom(change);
     std::ranges::move(found.value().warnings,
                       std::back_inserter(order.warnings));
