@@ -139,11 +139,18 @@ struct client::impl {
     x.sent = true;
   }
 
+  bool waits_long() const {
+    return long_waits > 0 && answered && options.wait_persistence;
+  }
+
   /// Returns the deadline for retries that start now. All failures before the
   /// first answer share one deadline.
   time_point patience_ends() {
     if (answered)
-      return clock::now() + options.persistence;
+      return clock::now()
+             + (waits_long()
+                  ? options.wait_persistence.value_or(options.persistence)
+                  : options.persistence);
     if (!first_try)
       first_try = clock::now();
     return *first_try + options.patience;
@@ -163,7 +170,15 @@ struct client::impl {
       send(x);
     auto answer = std::move(*x.answer);
     x.answer.reset();
-    if (!arrived(answer, clock::now() + options.answer))
+    auto has_arrived = arrived(answer, clock::now() + options.answer);
+    if (!has_arrived && waits_long() && changes_nothing(x.request)) {
+      const error why{ec::unreachable,
+                      "the node at " + to_string(target) + " does not answer"};
+      connected = false;
+      try_another();
+      return why;
+    }
+    if (!has_arrived)
       return error{ec::deadline_exceeded,
                    "the node at " + to_string(target)
                      + " is running, but does not answer; whether the request "
@@ -207,6 +222,8 @@ struct client::impl {
   size_t refusals = 0;
   /// Number of dials that have failed in a row.
   size_t misses = 0;
+  /// Number of `long_wait` objects.
+  int long_waits = 0;
   trouble_listener on_trouble;
   std::optional<time_point> first_try;
   /// Somebody has answered at least once.
@@ -221,6 +238,14 @@ client::client(client_options options)
 }
 
 client::~client() = default;
+
+client::long_wait::long_wait(client& x) : client_(x) {
+  ++client_.impl_->long_waits;
+}
+
+client::long_wait::~long_wait() {
+  --client_.impl_->long_waits;
+}
 
 void client::on_trouble(trouble_listener f) {
   impl_->on_trouble = std::move(f);

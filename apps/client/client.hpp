@@ -55,6 +55,10 @@ struct client_options {
 
   /// See `Request.task_token`.
   std::string task_token{};
+
+  /// Replaces *persistence* in a `long_wait`: enough for a machine to reboot.
+  /// Absent if the user has set the patience.
+  std::optional<ms> wait_persistence = std::chrono::minutes{15};
 };
 
 /// Sends requests to a manager, and turns to another one if that finds no
@@ -73,6 +77,19 @@ public:
 
   /// Called whenever an attempt to get an answer fails and another one follows.
   using trouble_listener = std::function<void(const error&)>;
+
+  /// While this exists, the client waits for a task, which goes on without the
+  /// managers. It then retries for longer, also if a manager has fallen silent.
+  class long_wait {
+  public:
+    explicit long_wait(client& x);
+    long_wait(const long_wait&) = delete;
+    long_wait& operator=(const long_wait&) = delete;
+    ~long_wait();
+
+  private:
+    client& client_;
+  };
 
   // -- constructors, destructors, and assignment operators --------------------
 

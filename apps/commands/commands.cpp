@@ -156,6 +156,7 @@ result<> read_connection(const arguments& args, client_options& result) {
     return patience.error();
   if (patience.value()) {
     result.patience = *patience.value();
+    result.wait_persistence.reset();
     result.persistence = std::max(result.persistence, result.patience);
   }
   return ok();

@@ -185,6 +185,10 @@ std::optional<task_id> submit_job(session& self, const proto::TaskSpec& spec) {
 
 /// Waits for a job, and returns the highest exit code of its elements.
 command_result await_job(session& self, const task_id& id) {
+  auto ctx = self.cluster();
+  if (!ctx)
+    return ctx.error();
+  const client::long_wait wait{ctx.value()->cluster()};
   proto::Request request;
   request.mutable_get()->add_ids(to_string(id));
   request.mutable_get()->set_wait_ms(2'000);

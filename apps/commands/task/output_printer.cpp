@@ -102,10 +102,16 @@ exit_code print_all(context& ctx, Reader reader, output_notes notes,
 
 exit_code print_output(context& ctx, output_order order, output_notes notes,
                        const std::function<void()>& before_print) {
+  std::optional<client::long_wait> wait;
+  if (order.follow != follow_mode::no)
+    wait.emplace(ctx.cluster());
   return print_all(ctx, output_reader{std::move(order)}, notes, before_print);
 }
 
 exit_code print_output(context& ctx, service_log_order order) {
+  std::optional<client::long_wait> wait;
+  if (order.follows)
+    wait.emplace(ctx.cluster());
   return print_all(ctx, service_reader{std::move(order)}, output_notes::all,
                    nullptr);
 }

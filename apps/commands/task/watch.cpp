@@ -175,6 +175,8 @@ private:
   watch_board board_;
   viewer view_;
   bool troubled_ = false;
+
+  const client::long_wait wait_{ctx_.cluster()};
 };
 
 exit_code watch(context& ctx, std::vector<std::string> ids) {

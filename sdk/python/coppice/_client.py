@@ -27,7 +27,8 @@ class Client:
 
     *url* is one gateway or several. *url*, *token* and *ca* default to $COPPICE_URL, $COPPICE_TOKEN and $COPPICE_CA,
     then to what `coppice tls join` has saved, then inside a task to its owner's access, then to this machine. A failed
-    request is retried for *patience*: by default a minute, or 4 s until a gateway has answered.
+    request is retried for *patience*: by default a minute, or 4 s until a gateway has answered. A wait for a
+    task then goes on for 15 minutes, unless you set *patience*.
     """
 
     def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,

@@ -35,6 +35,8 @@ ANSWER_SECONDS = 20.0
 FIRST_PATIENCE = 4.0
 #: The default seconds to keep retrying after that first answer.
 USUAL_PATIENCE = 60.0
+#: The same while waiting for a task: enough for a machine to reboot.
+WAIT_PATIENCE = 900.0
 TRANSIENT_STATUSES = {408, 429, 502, 503, 504}
 #: A proxy that finds a request too large will do so again.
 TOO_LARGE_STATUSES = {413, 414, 431}
@@ -180,6 +182,10 @@ class Gateways:
             return True
         default = USUAL_PATIENCE if self.was_answered else FIRST_PATIENCE
         return tried >= len(set(self.urls)) and spent >= (default if self.patience is None else self.patience)
+
+    def outlasts(self, outage: float) -> bool:
+        """Returns whether a wait for a task goes on after an outage of so many seconds."""
+        return self.patience is None and self.was_answered and outage < WAIT_PATIENCE
 
     def connect(self, url: urllib.parse.SplitResult, timeout: float,
                 is_first: bool = True) -> http.client.HTTPConnection:

@@ -7,6 +7,7 @@ from __future__ import annotations
 import contextlib
 import io
 import json
+import logging
 import math
 import time
 import warnings
@@ -94,15 +95,22 @@ class Task:
     def wait(self, timeout: Time | None = None) -> Json:
         """Waits until the task has ended in any way, and returns its `info`. A TimeoutError does not stop the task."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
+        answered_at, has_warned = time.monotonic(), False
         while True:
             left = max(deadline - time.monotonic(), 0)
             path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
             try:
                 info = self._gateways.ask(path, within=None if timeout is None else left + 2, needs="id")
             except Unavailable as why:
-                if time.monotonic() < deadline:
+                if time.monotonic() >= deadline:
+                    raise TimeoutError(f"the state of {self.id} is not known: {why}") from None
+                if not self._gateways.outlasts(time.monotonic() - answered_at):
                     raise
-                raise TimeoutError(f"the state of {self.id} is not known: {why}") from None
+                if not has_warned:
+                    logging.getLogger("coppice").warning("still waiting for task %s: %s", self.id, why)
+                has_warned = True
+                continue
+            answered_at = time.monotonic()
             if info["state"] in ENDED:
                 return info
             if time.monotonic() >= deadline:
