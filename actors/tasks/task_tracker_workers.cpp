@@ -68,6 +68,8 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     return ack;
   }
   book.heard({x.node(), x.incarnation()}, now);
+  if (x.number() == 0)
+    unconfirmed.note_backlog(x.node(), now);
   for (auto& report : *x.mutable_attempts()) {
     auto key = to_attempt_key(report.ref());
     if (!book.find(key)) {

@@ -9,6 +9,7 @@ std::vector<attempt_key>
 unconfirmed_leases::take_lost(const lease_book& book, time_point now,
                               std::chrono::milliseconds timeout) {
   std::vector<attempt_key> out;
+  std::erase_if(backlogs_, [&](auto& x) { return x.second < now - timeout; });
   while (!queue_.empty()) {
     auto [since, key] = queue_.front();
     auto* held = book.find(key);
@@ -16,9 +17,9 @@ unconfirmed_leases::take_lost(const lease_book& book, time_point now,
     if (is_open && since > now - timeout)
       break;
     queue_.pop_front();
-    if (book.overdue(key))
+    if (book.overdue(key) && !backlogs_.contains(held->worker.node))
       out.push_back(key);
-    else if (is_open) // Its node is silent, which proves nothing.
+    else if (is_open) // Its node is silent or held up, which proves nothing.
       add(key, now);
   }
   return out;

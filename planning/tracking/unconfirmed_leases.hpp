@@ -7,7 +7,9 @@
 
 #include <chrono>
 #include <deque>
+#include <map>
 #include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -28,6 +30,12 @@ public:
     std::erase_if(queue_, [&](auto& x) { return held.contains(x.second); });
   }
 
+  /// Records that a node cannot mention new attempts, because too many of its
+  /// reports are not acknowledged yet.
+  void note_backlog(const std::string& node, time_point now) {
+    backlogs_[node] = now;
+  }
+
   /// Returns the leases that have been unconfirmed for *timeout*.
   std::vector<attempt_key> take_lost(const lease_book& book, time_point now,
                                      std::chrono::milliseconds timeout);
@@ -35,6 +43,9 @@ public:
 private:
   /// Ordered by the time at which the wait began.
   std::deque<std::pair<time_point, attempt_key>> queue_;
+
+  /// The last call of `note_backlog` for each node.
+  std::map<std::string, time_point> backlogs_;
 };
 
 } // namespace coppice

@@ -151,6 +151,7 @@ void launcher::list() {
 
 void launcher::adopt(command& x) {
   x.code->note("is adopted");
+  x.code->entry().was_adopted = true;
   cover("case: adoption");
   x.is_watched = true;
   emit(&event::mutable_started, x.record.started());

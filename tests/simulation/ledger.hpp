@@ -46,6 +46,7 @@ struct execution {
   bool has_succeeded = false;
   /// Its worker has killed it because it had no lease.
   bool is_dropped = false;
+  bool was_adopted = false;
 };
 
 /// An acknowledged change of the command, its inputs or its variables.

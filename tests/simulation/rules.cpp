@@ -84,13 +84,14 @@ void check_result(const user_record& user, const proto::Task& task) {
 /// A worker must not kill a command only to start it again.
 void check_drop(const user_record& user, const proto::Task& task,
                 const execution& x) {
-  require(!x.is_dropped || attempt_of(task, x).reason() != proto::NODE_GONE, 9,
-          user.number, "a command has not survived the restart of its node");
+  // A late assignment may be revoked while its command is being launched.
+  auto has_worked = x.ended_at - x.started_at > 2 * timer_slack;
+  require(!x.is_dropped || (!has_worked && !x.was_adopted)
+            || attempt_of(task, x).reason() != proto::NODE_GONE,
+          9, user.number, "a command has not survived the restart of its node");
   auto next = std::ranges::find_if(user.executions, [&](auto& y) {
     return y.task == x.task && y.attempt > x.attempt;
   });
-  // A late assignment may be revoked while its command is being launched.
-  auto has_worked = x.ended_at - x.started_at > 2 * timer_slack;
   if (!x.is_dropped || !has_worked || user.has_intervened
       || next == user.executions.end() || !task.spec().pools().empty())
     return;
