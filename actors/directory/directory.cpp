@@ -59,6 +59,9 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
     return stop_own_node();
   if (!accepts_cluster_id(x.cluster_id()).value_or(true))
     return refusal(ec::not_leader, namesake_cluster);
+  if (copies.is_overtaken(x))
+    return refusal(ec::deadline_exceeded,
+                   "a later copy of this request has arrived first");
   if (auto allowed = check_fleet_rights(x); !allowed)
     return refusal(allowed.error());
   if (auto checked = check_request(x); !checked)

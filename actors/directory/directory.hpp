@@ -14,6 +14,7 @@
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/health/stray_watch.hpp"
 #include "runtime/members/member_rights.hpp"
+#include "runtime/request/request_copies.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
 #include "storage/rows/cluster_identity.hpp"
@@ -524,6 +525,8 @@ struct directory_state {
 
   /// Read from the tables until it has an id.
   cluster_identity identity;
+
+  request_copies copies;
 };
 
 /// Answers requests at the node port, or says who does.

@@ -7,6 +7,7 @@
 #include "actors/replies.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/request/request_copies.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/shared_submit.hpp"
 #include "runtime/text/duration.hpp"
@@ -193,6 +194,7 @@ void cluster_link_state::send(const std::vector<uint64_t>& numbers) {
     x.at = phase::asked;
     x.whom = directory.address();
     tries.emplace_back(number, ++x.attempt);
+    number_copy(x.request, 1);
     request.MergeFrom(x.request);
   }
   request.set_cluster_id(*options.cluster_id);

@@ -5,6 +5,7 @@
 
 #include "apps/client/client_dial.hpp"
 #include "config/node/values.hpp"
+#include "runtime/request/request_copies.hpp"
 
 #include <pwd.h>
 #include <unistd.h>
@@ -135,6 +136,7 @@ struct client::impl {
   }
 
   void send(call& x) {
+    number_copy(x.request);
     x.answer = link->send(x.request);
     x.sent = true;
   }

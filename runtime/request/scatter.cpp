@@ -207,6 +207,8 @@ scatter(const proto::Request& x, const shard_finder& find, proto::Reply& out) {
     auto& part = parts[*shard];
     part.shard = *shard;
     part.request.set_by(x.by());
+    part.request.set_copy_key(x.copy_key());
+    part.request.set_copy(x.copy());
     part.places.push_back(place);
     add_id(part.request, x, text);
   }

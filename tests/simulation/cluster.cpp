@@ -8,6 +8,7 @@
 #include "config/node/options.hpp"
 #include "files/file_scan.hpp"
 #include "files/tree_writer.hpp"
+#include "runtime/request/request_copies.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "tests/simulation/trace.hpp"
 
@@ -115,12 +116,14 @@ proto::Reply cluster::insist(const proto::Request& x) {
     return std::ranges::any_of(part.items(),
                                [](auto& y) { return is_transient(y.error()); });
   };
-  for (;; sleep_for(300ms))
-    if (auto out = ask(x);
+  for (auto copy = x;; sleep_for(300ms)) {
+    number_copy(copy);
+    if (auto out = ask(copy);
         !is_transient(out.error()) && !has_transient(out.submit())
         && !has_transient(out.get()) && !has_transient(out.hold())
         && !has_transient(out.cancel()) && !has_transient(out.retry()))
       return out;
+  }
 }
 
 std::vector<proto::Task> cluster::tasks_of(const user_record& user) {
