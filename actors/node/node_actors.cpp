@@ -275,7 +275,8 @@ private:
       = std::bind_front(&node::meet_other_cluster, this);
     options.troubles = troubles_;
     options.disk = disk_;
-    auto reserve = config_.storage.reserve_bytes;
+    auto reserve
+      = config_.node.roles.manager ? config_.storage.reserve_bytes : 0;
     options.measure_disk
       = [dir = config_.data.dir, reserve] { return disk_space(dir, reserve); };
     options.find_troubles = [this, known = start_.trouble] {

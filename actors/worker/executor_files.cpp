@@ -107,7 +107,7 @@ kept_log describe(const attempt_key& key, const fs::path& file) {
 
 /// Reads up to *limit* bytes.
 /// @returns False if the file cannot be read.
-bool read_part(int fd, uint64_t offset, uint64_t limit, std::string& out) {
+bool read_log_part(int fd, uint64_t offset, uint64_t limit, std::string& out) {
   out.resize(limit);
   size_t got = 0;
   while (got < out.size()) {
@@ -177,7 +177,7 @@ proto::Reply executor_files_state::read(const read_log& x) const {
   // The last part is read past its known end, as it may have grown.
   if (goes_on.from < goes_on.to)
     limit = std::min(limit, kept.to - kept.from);
-  auto good = read_part(fd, kept.from, limit, *out.mutable_data());
+  auto good = read_log_part(fd, kept.from, limit, *out.mutable_data());
   if (paths.secrets)
     paths.secrets->mask(*out.mutable_data(), fd, kept.from);
   struct stat facts {};

@@ -93,7 +93,7 @@ coppice_add_test(process.disks_trial NEEDS bad_disk
 coppice_add_test(process.damage_trial
   COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 1)
 foreach(name visitor secrets resources sharing people fleet daemons inputs registry names running members
-    slurm slurm_answers shell output renewal resume state takeover change setups stop)
+    slurm slurm_answers shell output renewal resume slips state takeover change setups stop)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
 coppice_add_test(process.networks_pairs_trial COMMAND trials/networks_trial.py ${coppice} pairs)

@@ -44,6 +44,7 @@ const std::set<proto::Reason> reasons_of_tasks
 constexpr const char* rare_cases[] = {"adoption",
                                       "confirmed limit",
                                       "incomplete node list",
+                                      "manager lost after the check",
                                       "outdated result",
                                       "regenerated node",
                                       "replicas compared",

@@ -5,9 +5,11 @@
 
 #include "files/task_outputs.hpp"
 #include "runtime/invariant.hpp"
+#include "runtime/request/request_rules.hpp"
 #include "tests/simulation/faults.hpp"
 #include "tests/simulation/replica_rules.hpp"
 #include "tests/simulation/rules.hpp"
+#include "tests/simulation/status_rules.hpp"
 #include "tests/simulation/trace.hpp"
 #include "tests/simulation/user.hpp"
 
@@ -31,7 +33,7 @@ proto::Reply list_nodes(cluster& target) {
 [[noreturn]] void watch_node_list(cluster& target) {
   for (;; sleep_for(between(0s, 1s))) {
     auto reply = list_nodes(target);
-    if (reply.is_cut_off())
+    if (is_incomplete(reply))
       cover("case: incomplete node list");
     else if (!reply.has_error())
       require(reply.nodes().nodes_size() == std::ssize(target.machines), 7,
@@ -153,6 +155,9 @@ void run_scenario(const std::filesystem::path& folder) {
   spawn(this_process(), [&] { watch_node_list(target); });
   inject_faults(target, fault_time);
   auto deadline = now() + recovery_time;
+  auto* lost = current_seed() % 3 == 0
+                 ? &lose_manager_when_well(target, deadline)
+                 : nullptr;
   for (auto& [number, user] : target.book.users) {
     auto tasks = await_user(target, user, deadline);
     check_tasks(target.book, user, tasks);
@@ -161,7 +166,10 @@ void run_scenario(const std::filesystem::path& folder) {
   }
   check_task_list(target);
   check_nobody_is_blamed(target);
+  if (lost)
+    lost->start();
   await_calm(target, deadline);
+  await_all_well(target, now() + 20s);
   sleep_for(1'500ms); // The tables are flushed after a second.
   for (auto& x : target.machines)
     x.kill();

@@ -33,4 +33,14 @@ CAF_TEST(an assignment is lost only if its worker reports without it) {
   CAF_CHECK(leases.take_lost(book, now + 1h, 1s).empty());
 }
 
+CAF_TEST(keep alives of a worker that cannot report prove nothing) {
+  auto key = lease_command();
+  leases.add(key, now);
+  elapse(3s, true);
+  leases.note_backlog(book.find(key)->worker.node, now);
+  CAF_CHECK(leases.take_lost(book, now, 1s).empty());
+  elapse(2s, true);
+  CAF_CHECK(leases.take_lost(book, now, 1s) == std::vector{key});
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

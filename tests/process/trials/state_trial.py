@@ -23,7 +23,7 @@ FIRST_SEED, SEEDS = int(os.environ.get("COPPICE_FIRST_SEED", "1")), int(os.envir
 EVENTS = ["drain", "drain", "kill", "fail", "input", "input", "env", "continue"]
 NAMES = ["a", "b", "c", "in/x", "in/y", "d/a", "d/'e f'", "e/a"]
 ACTIONS = ["echo {n} >{p}", "echo {n} >>{p}", "cat option >>{p}", "mv -T {p} {q}", "truncate -s {n} {p}", "rm {p}",
-           "ln -fT {p} {q}", "ln -sfT {p} {q}", "chmod 700 {p}", "mkdir -p d e in", "mv -T d e", "rm -r e",
+           "ln -fLT {p} {q}", "ln -sfT {p} {q}", "chmod 700 {p}", "mkdir -p d e in", "mv -T d e", "rm -r e",
            "touch -r {p} .time; printf {n} | dd of={p} conv=notrunc; touch -r .time {p}"]
 LISTING = """{ find . -mindepth 1 ! -type d -printf '%p %y %m %n %l\\n' -o -printf '%p\\n'
              find . -type f -exec cksum {} +; } | sort >$REPORT.listing"""
@@ -47,7 +47,7 @@ def disturb(x, workers, event, gates):
         workers.reverse()
     elif event == "kill":
         workers[0].kill()
-        x.start(workers[0])
+        workers[0].start()
     elif event in ("input", "env"):
         x.ask("change", *gates, "--now", "--input=option" if event == "input" else "--env=OTHER=1")
     else:

@@ -198,3 +198,31 @@ CAF_TEST(a service that answers may still need attention) {
   service.set_stopped(true);
   CAF_CHECK_EQUAL(first(x), "service web is stopped");
 }
+
+CAF_TEST(a manager is ready only when it votes in every group) {
+  auto x = healthy();
+  auto& c = *(x.group_managers["files"] = x.managers).mutable_managers(2);
+  CAF_CHECK(attention(x).empty());
+  c.set_role(proto::Manager::LEARNER);
+  CAF_CHECK_EQUAL(first(x),
+                  "manager c is not ready: it has no vote in files yet");
+}
+
+CAF_TEST(a node without a report is not known to be well) {
+  auto x = healthy();
+  x.nodes.mutable_nodes(0)->set_is_unreported(true);
+  CAF_CHECK(attention(x).at(0).is_unknown() && is_problem(attention(x).at(0)));
+}
+
+CAF_TEST(a service that keeps crashing is named while it is up) {
+  auto x = healthy();
+  auto& service = x.services.emplace_back();
+  service.add_places()->set_status(proto::SERVICE_READY);
+  for (auto i = 0; i < 3; ++i) {
+    CAF_CHECK(attention(x).empty());
+    service.add_failed_ms(x.now_ms);
+  }
+  CAF_CHECK(first(x).find("has crashed at least 3 times") != std::string::npos);
+  service.set_revision(2);
+  CAF_CHECK(attention(x).empty());
+}

@@ -201,4 +201,24 @@ CAF_TEST(every way leads to all that are there) {
   }
 }
 
+CAF_TEST(a removed voter stays until the newcomer is ready) {
+  facts.wanted = {manager_tag("a"), manager_tag("b"), manager_tag("d")};
+  facts.removed = {manager_tag("c")};
+  facts.file_voters = {member("a"), member("b"), member("c")};
+  CAF_CHECK(settle().size() == 3 && votes(member("c")));
+  facts.connected.push_back(member("d"));
+  matches[member("d")] = facts.last_index;
+  CAF_CHECK(settle().size() == 4 && votes(member("d")));
+  facts.file_voters.push_back(member("d"));
+  CAF_CHECK(settle().size() == 3 && !votes(member("c")));
+}
+
+CAF_TEST(a manager that is down or not ready is removed at once) {
+  facts.wanted = {manager_tag("a"), manager_tag("b"), manager_tag("e")};
+  facts.members.push_back({member("d"), false});
+  facts.connected = {member("b"), member("d")};
+  facts.removed = {manager_tag("c"), manager_tag("d")};
+  CAF_CHECK(settle().size() == 2);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
