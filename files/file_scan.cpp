@@ -58,6 +58,9 @@ fs::path target_in_tree(const file_source& x, const fs::path& target,
     = fs::weakly_canonical(fs::absolute(place.parent_path(), ignored), ignored)
       / place.filename();
   auto below = place.lexically_relative(real_top);
+  // The way may lead through a link in the tree, such as a read-only input.
+  if (!stays_inside(below.string()) && target.is_absolute())
+    below = target.lexically_normal().lexically_relative(real_top);
   if (below.empty() || !stays_inside(below.string()))
     return target;
   auto wanted = (fs::path{"/"} / top.name / below).lexically_normal();

@@ -58,8 +58,10 @@ public:
         {static_cast<ec>(x.error().code()), x.error().message()});
     failures_ = 0;
     if (x.has_outputs())
-      warning_ = x.outputs().is_removed() ? removed_outputs_text
-                                          : x.outputs().warning();
+      warning_ = x.outputs().warning();
+    if (x.outputs().is_removed())
+      warning_.append(warning_.empty() ? "" : "; ")
+        .append(removed_outputs_text);
     if (id_.empty())
       return x.outputs().has_tree() ? read(x.outputs().tree().id())
                                     : on_no_tree(x.outputs());

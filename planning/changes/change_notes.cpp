@@ -76,8 +76,17 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
                          "a restart may begin from scratch");
   if (x.row.attempt() > 0 && !request.fresh()
       && renames_saved_files(x.spec.exec().files(), after.exec().files()))
-    out.emplace_back("the next attempt takes the newly named files from the "
-                     "folder of the last one, if its node still has that");
+    out.emplace_back(
+      is_running && !request.now()
+        ? "the running attempt does not save the newly named files, so a move "
+          "to another node leaves them behind"
+        : "the next attempt takes the newly named files from the folder of the "
+          "last one, if its node still has that");
+  if (x.row.attempt() > 0 && !request.fresh() && resumes(after.exec())
+      && has_readonly_inputs(request.change().values().exec().files()))
+    out.emplace_back(
+      "a read-only input keeps its file times, so 'make' rebuilds from it only "
+      "if they are newer than what it has built");
   if (auto text = warn_of_failure_copy(view, x.id);
       !text.empty() && request.retry() && !request.fresh())
     out.push_back("warning: " + text);

@@ -57,8 +57,11 @@ void warn_of_removal(context ctx, const task_id& job) {
   auto row = load_task(ctx, job);
   if (!row || row->state() != proto::SUCCEEDED)
     return;
-  row->set_warning(row->has_job() ? "outputs of its parts were removed"
-                                  : "its outputs were removed");
+  const std::string text = row->has_job() ? "outputs of its parts were removed"
+                                          : "its outputs were removed";
+  if (!row->warning().starts_with(text))
+    row->set_warning(text
+                     + (row->warning().empty() ? "" : "; " + row->warning()));
   store_task(ctx, job, *row);
 }
 

@@ -212,7 +212,7 @@ result<action> prepare_get(const arguments& args) {
                       auto named = what;
                       named.id = ids[0];
                       auto code = get_outputs(ctx, named);
-                      if (code == exit_code::success)
+                      if (code != exit_code::no_cluster)
                         repeat_warning(ctx, named.id);
                       return code;
                     });
