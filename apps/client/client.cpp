@@ -158,11 +158,45 @@ struct client::impl {
     return *first_try + options.patience;
   }
 
+  /// Remembers the task that a long wait is for.
+  void note_awaited(const proto::Reply& x) {
+    for (auto& item : x.get().items())
+      if (long_waits > 0 && !awaited && item.has_task()
+          && item.task().parent().empty())
+        awaited = {item.task().id(), item.task().submitted_ms()};
+  }
+
+  /// Checks on a new connection that the id still means that task. Managers
+  /// that have started without their data give out the same ids again.
+  result<> check_awaited() {
+    if (!awaited)
+      return ok();
+    proto::Request request;
+    request.mutable_get()->add_ids(awaited->first);
+    auto answer = link->send(request);
+    auto reply = arrived(answer, clock::now() + options.answer)
+                   ? answer.get()
+                   : error{ec::unreachable, "the node at " + to_string(target)
+                                              + " does not answer"};
+    if (auto problem
+        = reply ? passing_refusal(reply.value(), request) : reply.error())
+      return error{ec::unreachable, problem->message};
+    for (auto& item : reply.value().get().items())
+      if (item.has_task() && item.task().submitted_ms() != awaited->second)
+        return error{ec::conflict,
+                     "the managers have another task " + awaited->first
+                       + "; they may have started without their data"};
+    return ok();
+  }
+
   /// Tries once to get an answer to *x*.
   /// @param deadline When to stop trying to connect; set unless connected.
   result<proto::Reply> attempt(call& x, std::optional<time_point> deadline) {
     if (!connected) {
-      if (auto up = connect_once(*deadline); !up) {
+      auto up = connect_once(*deadline);
+      if (up)
+        up = check_awaited();
+      if (!up) {
         try_another();
         return up.error();
       }
@@ -190,6 +224,7 @@ struct client::impl {
       connected = reply.error().code != ec::unreachable;
       return reply.error();
     }
+    note_awaited(reply.value());
     if (auto problem = passing_problem(reply, x.request))
       follow(*problem);
     else
@@ -226,6 +261,8 @@ struct client::impl {
   size_t misses = 0;
   /// Number of `long_wait` objects.
   int long_waits = 0;
+  /// The id of a task that they wait for, and when it was submitted.
+  std::optional<std::pair<std::string, int64_t>> awaited;
   trouble_listener on_trouble;
   std::optional<time_point> first_try;
   /// Somebody has answered at least once.
@@ -246,7 +283,8 @@ client::long_wait::long_wait(client& x) : client_(x) {
 }
 
 client::long_wait::~long_wait() {
-  --client_.impl_->long_waits;
+  if (--client_.impl_->long_waits == 0)
+    client_.impl_->awaited.reset();
 }
 
 void client::on_trouble(trouble_listener f) {

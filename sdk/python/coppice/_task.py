@@ -95,7 +95,7 @@ class Task:
     def wait(self, timeout: Time | None = None) -> Json:
         """Waits until the task has ended in any way, and returns its `info`. A TimeoutError does not stop the task."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
-        answered_at, has_warned = time.monotonic(), False
+        answered_at, has_warned, submitted = time.monotonic(), False, None
         while True:
             left = max(deadline - time.monotonic(), 0)
             path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
@@ -110,7 +110,9 @@ class Task:
                     logging.getLogger("coppice").warning("still waiting for task %s: %s", self.id, why)
                 has_warned = True
                 continue
-            answered_at = time.monotonic()
+            if submitted not in (None, info.get("submittedMs")) and "parent" not in info:
+                raise Error(f"the managers have another task {self.id}; they may have started without their data")
+            answered_at, submitted = time.monotonic(), info.get("submittedMs")
             if info["state"] in ENDED:
                 return info
             if time.monotonic() >= deadline:

@@ -6,6 +6,7 @@
 import argparse
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 
@@ -36,6 +37,26 @@ def check_empty_manager(x):
     x.start(x.manager)
     x.finish()
     eventually(lambda: x.run("logs", old).stdout == "old\n", "the old output", pause=0.2)
+
+
+def check_other_task(x):
+    """A waiting client does not take a new cluster's task for its own."""
+    x.start(x.manager)
+    x.submit()
+    with subprocess.Popen([x.binary, "watch", x.id, "--connect", x.manager.address], stdout=subprocess.PIPE,
+                          stderr=subprocess.PIPE, text=True) as watch:
+        try:
+            watch.stdout.readline()
+            watch.send_signal(signal.SIGSTOP)
+            x.manager.kill()
+            shutil.rmtree(x.top / "a")
+            x.start(x.manager)
+            x.submit()
+            x.ask("cancel", x.id)
+            watch.send_signal(signal.SIGCONT)
+            assert "another task" in watch.communicate(timeout=clocked_cluster.PATIENCE)[1] and watch.returncode == 3
+        finally:
+            watch.kill()
 
 
 def check_hopeless(x):
@@ -106,7 +127,8 @@ def check_old_event(x):
 
 
 def run(args, folder):
-    return run_checks(args.binary, folder, [check_empty_manager, check_hopeless, check_prune, check_old_event])
+    return run_checks(args.binary, folder,
+                      [check_empty_manager, check_other_task, check_hopeless, check_prune, check_old_event])
 
 
 if __name__ == "__main__":
