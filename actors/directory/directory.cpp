@@ -12,6 +12,7 @@
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
 #include "runtime/request/wish.hpp"
+#include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
@@ -295,6 +296,16 @@ proto::Reply directory_state::not_leader(const std::string& group) const {
     return refusal(ec::not_leader,
                    group + " is led by node " + other->second.node + " at "
                      + other->second.address + ", not by " + options.node);
+  auto is_removed = false;
+  read_cluster([&](const table_view& view) {
+    for (auto& x : get_managers(view))
+      is_removed |= x.removed() && x.name() == options.node;
+  });
+  if (is_removed)
+    return refusal(
+      ec::not_leader,
+      "manager " + options.node
+        + " was removed from the cluster; ask another manager (--connect)");
   if (other != leaders.end() && other->second.managers > 0
       && other->second.connected * 2 <= other->second.managers)
     return refusal(

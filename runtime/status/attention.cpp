@@ -89,11 +89,20 @@ void look_at_groups(const proto::ShardsReply& x, const proto::NodesReply& nodes,
   }
 }
 
+/// The others disconnect from a removed manager, so its node falls silent.
+bool is_removed_manager(const cluster_look& x, const proto::Node& node) {
+  return node.manager()
+         && std::ranges::any_of(x.managers.managers(), [&](auto& y) {
+              return y.removed() && y.name() == node.name();
+            });
+}
+
 /// Names the nodes that seem healthy, but have not reported to a new leader.
-void add_missing_reports(const proto::NodesReply& all, concerns& out) {
+void add_missing_reports(const cluster_look& all, concerns& out) {
   std::vector<std::string> names;
-  for (auto& x : all.nodes())
-    if (x.is_unreported() && !x.suspected() && x.fleet().empty())
+  for (auto& x : all.nodes.nodes())
+    if (x.is_unreported() && !x.suspected() && x.fleet().empty()
+        && !is_removed_manager(all, x))
       names.push_back(x.name());
   if (!names.empty())
     out.add(unknown_concern("the state of these nodes is not known yet, "
@@ -334,10 +343,15 @@ std::vector<proto::Concern> attention(const cluster_look& x) {
   look_at_groups(x.shards, x.nodes, out);
   for (auto& y : manager_concerns(x))
     out.add(y);
-  add_missing_reports(x.nodes, out);
+  add_missing_reports(x, out);
   look_at_workers(x, out);
   for (auto& node : x.nodes.nodes())
-    look_at_node(node, out);
+    if (!is_removed_manager(x, node))
+      look_at_node(node, out);
+    else if (node.state() == "down")
+      out.add(proto::Concern::NOTICE, 0,
+              "node " + node.name() + " is a removed manager",
+              "coppice forget " + node.name());
   look_at_crashes(x, out);
   // Each question that nobody could answer repeats a loss of data.
   for (auto& loss = x.shards.lost_data(); auto& note : x.nodes.notes())

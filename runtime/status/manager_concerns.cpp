@@ -19,8 +19,13 @@ struct manager_findings {
     for (auto& x : all.managers()) {
       auto votes = x.role() == proto::Manager::VOTER
                    || x.role() == proto::Manager::LEADER;
-      // The second member of a manager that has lost its data has no name.
-      auto name = x.name().empty() ? "(replaced)" : x.name();
+      // The second member of a manager that has lost its data has no name. The
+      // first one cannot be reached, which is reported.
+      auto& name = x.name();
+      if (name.empty() && votes && !x.connected())
+        missing.insert("a former member");
+      if (name.empty())
+        continue;
       if (x.removed() && votes)
         leaving.insert(name);
       if (x.removed())
@@ -28,9 +33,9 @@ struct manager_findings {
       if (!x.connected() && x.role() != proto::Manager::NONE
           && x.role() != proto::Manager::LEADER)
         missing.insert(name);
-      else if (x.copies_files() && !x.name().empty())
+      else if (x.copies_files())
         unready[name] = "it is still copying the stored files";
-      else if (!votes && !x.name().empty())
+      else if (!votes)
         unready.try_emplace(
           name, (x.connected() ? "it has no vote in " : "it has not joined ")
                   + group + " yet");
@@ -46,7 +51,8 @@ struct manager_findings {
 std::string describe_missing(const std::set<std::string>& names,
                              const proto::ManagersReply& all) {
   auto members = std::ranges::count_if(all.managers(), [](auto& x) {
-    return !x.removed() && x.role() != proto::Manager::NONE;
+    return !x.name().empty() && !x.removed()
+           && x.role() != proto::Manager::NONE;
   });
   return std::to_string(names.size()) + " of " + std::to_string(members)
          + " managers cannot be reached: "
