@@ -23,8 +23,7 @@ exit_code forget(context& ctx, const std::string& node) {
 exit_code forget_down(context& ctx) {
   proto::Reply reply;
   auto code = exit_code::success;
-  auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience,
-                                   proto::NodesRequest::LIST);
+  auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience);
   if (!ctx.take_reply(std::move(answer), reply, code))
     return code;
   for (auto& x : reply.nodes().nodes()) {
