@@ -202,11 +202,16 @@ private:
       remove_folder(resumes(from_.spec->exec())
                       ? at_.working_folder
                       : at_.folder / checkpoint_entry);
-      out_.notes.push_back(
-        (i + 1 < heads.size()
-           ? "it resumes from its second-to-last checkpoint: "
-           : "it starts without its checkpoint: ")
-        + done.error().message);
+      if (auto& why = done.error().message; is_input_conflict(done.error()))
+        out_.notes.push_back("warning: it does not use the files of attempt "
+                             + std::to_string(heads[i].attempt()) + ": "
+                             + why.substr(0, why.rfind(';')));
+      else
+        out_.notes.push_back(
+          (i + 1 < heads.size()
+             ? "it resumes from its second-to-last checkpoint: "
+             : "it starts without its checkpoint: ")
+          + done.error().message);
     }
   }
 
