@@ -232,7 +232,10 @@ void executor_files_state::release(const attempt_key& key, bool has_succeeded,
   auto folder = follow_takeover(paths.folder(key));
   if (folder != paths.folder(key))
     ::unlink(paths.folder(key).c_str());
-  remove_temporary_folder(folder);
+  if (has_succeeded)
+    recycle_temporary_folder(folder);
+  else
+    remove_temporary_folder(folder);
   auto is_removed = ::rmdir(folder.c_str()) == 0; // Most are empty.
   if (!is_removed) // The attempt may have been abandoned.
     leave_stable_path(folder, true);

@@ -22,4 +22,9 @@ bool make_temporary_folder(const std::filesystem::path& folder,
 
 void remove_temporary_folder(const std::filesystem::path& folder);
 
+/// Like `remove_temporary_folder`, but keeps an empty folder for a later
+/// command: on some disks, renaming is much faster than removing and creating.
+/// @pre The command's processes have ended.
+void recycle_temporary_folder(const std::filesystem::path& folder);
+
 } // namespace coppice
