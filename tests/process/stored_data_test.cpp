@@ -104,11 +104,15 @@ struct fixture : stored_data {
   /// A task and a distributed job were changed while they ran.
   void check_format_28() {
     start();
-    check_tasks(formats / "28/tasks.json", 2);
+    check_tasks(formats / "28/tasks.json", 3);
     CAF_CHECK(says({"task", "1.1.1"}, "before its last change"));
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.2"}).code, 0);
     CAF_CHECK(!says({"task", "1.1.2"}, "before its last change"));
+    // It succeeds only with the hard links that its failed attempt has left.
+    CAF_CHECK_EQUAL(coppice({"retry", "1.1.4"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"watch", "1.1.4"}).code, 0);
+    CAF_CHECK(says({"trigger", "list"}, "p/yearly"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 };
@@ -121,7 +125,7 @@ constexpr int64_t format_26_at = 1'798'731'721;
 
 constexpr int64_t format_27_at = 1'798'832'531;
 
-constexpr int64_t format_28_at = 1'798'893'115;
+constexpr int64_t format_28_at = 1'798'904'525;
 
 } // namespace
 
