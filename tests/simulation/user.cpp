@@ -21,6 +21,12 @@ public:
   void run() {
     if (!submit())
       return;
+    // At other moments, most regenerations are refused.
+    if (self_.spec.exec().files().resume_size() > 0 && percent(30)) {
+      await_start();
+      sleep_for(between(0s, 1s));
+      regenerate();
+    }
     for (auto n = below(3); n > 0; --n) {
       await_moment();
       interfere();
@@ -46,11 +52,15 @@ private:
     return program_plan::of(self_.spec.exec().argv());
   }
 
+  void await_start() const {
+    for (auto i = 0; i < 15 && self_.executions.empty(); ++i)
+      sleep_for(200ms);
+  }
+
   /// Often waits until the command runs and a fault has just begun.
   void await_moment() {
     if (percent(60)) {
-      for (auto i = 0; i < 15 && self_.executions.empty(); ++i)
-        sleep_for(200ms);
+      await_start();
       wait(&target_, now() + 3s);
     }
     sleep_for(between(0s, percent(30) ? 20ms : 3s));
@@ -99,14 +109,18 @@ private:
     } else if (pick < 20 || !is_command()) {
       submit();
     } else if (pick < 32) {
-      proto::Request request;
-      request.mutable_regenerate_task()->set_id(self_.id);
-      send(request);
+      regenerate();
     } else if (pick < 60) {
       change_limit();
     } else {
       correct(percent(50));
     }
+  }
+
+  void regenerate() {
+    proto::Request request;
+    request.mutable_regenerate_task()->set_id(self_.id);
+    send(request);
   }
 
   void cancel() {
