@@ -371,17 +371,23 @@ CAF_TEST(restart files are saved alone if the outputs do not fit) {
   CAF_CHECK(saved.info.outputs().empty() && !files.outputs_failure().empty());
 }
 
-CAF_TEST(an old output is read once) {
+CAF_TEST(an old output is read again only if it was edited) {
   proto::TaskFiles named;
   named.add_outputs("old");
   auto files = track_restart_files({"state"}, named);
   auto written = fs::file_time_type::clock::now() - std::chrono::hours{1};
+  auto how = access();
+  uint64_t read_bytes = 0;
+  how.on_progress = [&](uint64_t, uint64_t all) { read_bytes = all; };
   for (auto text : {'a', 'b'}) {
     write_text(work / "old", std::string(100'000, text));
     fs::last_write_time(work / "old", written);
-    write_text(work / "state", std::string(text, 's'));
-    CAF_CHECK(text_in(files.save_running(access(), no_pause), "old")
-              == std::string(100'000, 'a'));
+    for (const auto* state : {"1", "22"}) {
+      write_text(work / "state", state);
+      CAF_CHECK(text_in(files.save_running(how, no_pause), "old")
+                == std::string(100'000, text));
+    }
+    CAF_CHECK_EQUAL(read_bytes, 2u);
   }
 }
 

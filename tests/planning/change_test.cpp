@@ -228,10 +228,20 @@ CAF_TEST(options that apply at once restart nothing) {
   auto id = submit(command());
   CAF_REQUIRE(lease(id));
   CAF_CHECK_EQUAL(change(id, R"({"priority": 2})", change_mode::now), "");
-  CAF_CHECK(has(
-    change(id, R"({"exec": {"files": {"resume": ["a"]}}})", change_mode::now),
-    "would lose its files"));
   CAF_CHECK(!aut.row(id).must_restart());
+}
+
+CAF_TEST(a restart adds restart files only if the folder is taken over) {
+  for (auto format : {kept_changes_format, lasting_changes_format}) {
+    fixture x{format};
+    auto id = x.submit(command());
+    CAF_REQUIRE(x.lease(id));
+    auto problem = x.change(id, R"({"exec": {"files": {"resume": ["a"]}}})",
+                            change_mode::now);
+    auto is_allowed = format == lasting_changes_format;
+    CAF_CHECK_EQUAL(has(problem, "would lose its files"), !is_allowed);
+    CAF_CHECK_EQUAL(x.aut.row(id).must_restart(), is_allowed);
+  }
 }
 
 CAF_TEST(a new backoff ends the current one) {

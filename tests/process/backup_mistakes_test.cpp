@@ -66,6 +66,8 @@ CAF_TEST(mistakes are one line and change nothing) {
   CAF_CHECK(!fs::exists(folder.path() / "other"));
   CAF_CHECK(!fs::exists(folder.path() / "other.part"));
   // A node that is running, or has run.
+  CAF_REQUIRE(
+    eventually([&] { return fs::exists(node.data() / "cluster-id"); }));
   auto before = contents(node.data());
   refused(restore(config_of(node)), "move the folder away");
   CAF_CHECK_EQUAL(await_end(*c, submit(*c, {noop()}).at(0)).state(),

@@ -171,8 +171,9 @@ CAF_TEST(the first node of a cluster soon saves the age of its list) {
 
 CAF_TEST(no deadline is over before a manager has told the time) {
   start();
-  start_monitor();
-  CAF_REQUIRE(out->time);
+  spawn_monitor();
+  while (!out->time)
+    CAF_REQUIRE(consume_message());
   auto& time = *out->time;
   CAF_CHECK(time.at(sched.clock().now()) < 0);
   pass(1s);

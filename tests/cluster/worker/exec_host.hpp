@@ -6,6 +6,7 @@
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/task/checkpoint_transfer.hpp"
 #include "runtime/worker/command_steps.hpp"
+#include "runtime/worker/folder_rules.hpp"
 #include "tests/cluster/worker/launcher.hpp"
 #include "tests/cluster/worker/world.hpp"
 
@@ -272,12 +273,15 @@ private:
   }
 
   /// Simulates preparing an attempt's folder. Takes over the previous attempt's
-  /// folder if that has a record, and checks rule 9.
+  /// folder if its record allows that, and checks rule 9.
   command_origin place_files(command& x) {
     command_origin out{.record = x.steps.record()};
     const attempt_key previous{x.start.key.task, x.start.previous};
-    if (auto found
-        = world_.records.extract(world_.history.first_of(previous))) {
+    auto found = world_.records.extract(world_.history.first_of(previous));
+    if (found
+        && reusable_part(found.mapped(), x.start.spec->exec(),
+                         {.is_same_work = true})
+             != folder_part::nothing) {
       auto& before = world_.history[previous];
       out.record = found.mapped();
       out.taken_over.emplace().set_attempt(previous.attempt);

@@ -34,7 +34,7 @@ CAF_TEST(a node is what its list and the shards say of it) {
 
 CAF_TEST(a list without the work of the nodes is marked as incomplete) {
   proto::Reply work;
-  CAF_CHECK(!node_overview({}, work).is_cut_off());
+  CAF_CHECK(node_overview({}, work).incomplete().empty());
   work.mutable_error()->set_message("no leader");
-  CAF_CHECK(node_overview({}, work).is_cut_off());
+  CAF_CHECK(!node_overview({}, work).incomplete().empty());
 }
