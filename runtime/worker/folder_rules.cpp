@@ -67,7 +67,10 @@ bool record_warning(const std::string& text,
                     google::protobuf::RepeatedPtrField<std::string>& xs) {
   constexpr int max_warnings = 3;
   auto clean = clean_utf8(text, 600);
-  auto is_new = std::ranges::count(xs, clean) == 0;
+  // Each attempt refers to its own folder. Such repeats must not fill the list.
+  auto subject
+    = [](std::string_view x) { return x.substr(0, x.find(" (see ")); };
+  auto is_new = std::ranges::count(xs, subject(clean), subject) == 0;
   if (is_new && xs.size() < max_warnings)
     xs.Add(std::move(clean));
   return is_new;

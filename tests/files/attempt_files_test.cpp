@@ -10,7 +10,9 @@
 #include "files/folder_reader.hpp"
 #include "files/placed_inputs.hpp"
 #include "files/resume_files.hpp"
+#include "files/unnamed_files.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/worker/folder_rules.hpp"
 #include "tests/files/memory_cluster.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -389,6 +391,15 @@ CAF_TEST(an old output is read again only if it was edited) {
     }
     CAF_CHECK_EQUAL(read_bytes, 2u);
   }
+}
+
+CAF_TEST(a file that each attempt leaves behind hides no other warning) {
+  google::protobuf::RepeatedPtrField<std::string> xs;
+  for (uint32_t i = 1; i <= 5; ++i)
+    record_warning(left_behind_warning({at.key.task, i}, i < 5 ? "log" : "db"),
+                   xs);
+  CAF_REQUIRE_EQUAL(xs.size(), 2);
+  CAF_CHECK(xs[1].starts_with("it resumed without db"));
 }
 
 CAF_TEST(an input is read again only if it was edited) {

@@ -94,7 +94,9 @@ def main():
                          "--output=melt.dump", "--output=final.dump", "--", "lmp", "-in", "in.melt")
         inject_faults(trial, name)
         task = trial.ended(name, 10 * SECONDS)
-        assert (task["state"], task["attempt"], task.get("warning")) == ("SUCCEEDED", 5, None), task
+        assert (task["state"], task["attempt"]) == ("SUCCEEDED", 5), task
+        assert task["warning"] == (f"it resumed without 'log.lammps' (see 'coppice get {name} --attempt=1'); "
+                                   "'--resume .' keeps all files, and --exclude marks those that are not needed")
         eventually(lambda: reference.poll() is not None, "the undisturbed run", 10 * SECONDS, 1)
         trial.ask("get", name)
         frames, wanted = frames_in(trial.home / "melt.dump"), frames_in(trial.home / "whole/melt.dump")
