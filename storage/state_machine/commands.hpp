@@ -521,8 +521,7 @@ void add_input_trees(context ctx, const task_id& id,
 void continue_with_spec(context ctx, const task_id& id, proto::TaskRow& row,
                         const proto::SubmitCommand::Item& x);
 
-// -- copies after a failure (failure_copies.cpp)
-// -------------------------------
+// -- copies after a failure (failure_copies.cpp) ------------------------------
 
 /// Keeps the files that the current attempt has left, unless the task has a
 /// copy with more work.

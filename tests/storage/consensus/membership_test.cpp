@@ -174,7 +174,8 @@ CAF_TEST(every way leads to all that are there) {
       lives[name] = 1;
     for (auto step = 0; step < 30; ++step) {
       // A random manager loses its data, leaves, returns or catches up.
-      auto& [name, life] = *std::next(lives.begin(), rng() % lives.size());
+      auto& [name, life]
+        = *std::next(lives.begin(), static_cast<int>(rng() % lives.size()));
       x.lose(member(name, life));
       // Losing the data of a majority would lose the group.
       if (rng() % 4 == 0 && x.all_live(lives))
