@@ -55,10 +55,24 @@ long address_of(const void* x) {
 /// Size of the kernel's set of signals.
 constexpr long signal_set_bytes = 8;
 
-void reset_signals() {
+/// Returns the signals whose action is not the default one. Resetting all
+/// signals would be most of a child's system calls.
+std::vector<long> find_changed_signals() {
+  std::vector<long> out;
+  for (long i = 1; i < NSIG; ++i)
+    if (std::array<uint64_t, 4> action{};
+        call_kernel(SYS_rt_sigaction, i, 0, address_of(&action),
+                    signal_set_bytes)
+          != 0
+        || action[0] != 0)
+      out.push_back(i);
+  return out;
+}
+
+void reset_signals(const child_setup& x) {
   // The default action, and the empty set.
   static constexpr std::array<uint64_t, 4> zeros{};
-  for (long i = 1; i < NSIG; ++i)
+  for (auto i : x.changed_signals)
     call_kernel(SYS_rt_sigaction, i, address_of(&zeros), 0, signal_set_bytes);
   call_kernel(SYS_rt_sigprocmask, SIG_SETMASK, address_of(&zeros), 0,
               signal_set_bytes);
@@ -86,7 +100,7 @@ long become_user(const child_setup& x) {
 
 /// Gives the child its own session, and descriptors 0 to 3.
 long set_up_child(const child_setup& x) {
-  reset_signals();
+  reset_signals(x);
   auto done = die_with_launcher(x);
   if (done >= 0)
     done = call_kernel(SYS_setsid);
@@ -162,6 +176,9 @@ void exec_words::assign(std::vector<std::string> xs) {
 }
 
 pid_t create_child(child_setup& x) {
+  // The launcher sets its signals before it starts any command.
+  static const auto changed_signals = find_changed_signals();
+  x.changed_signals = changed_signals;
 #ifdef COPPICE_CHILD_SHARES_MEMORY
   // Valgrind aborts the program for these flags, instead of refusing them.
   static const auto is_in_valgrind = [] {

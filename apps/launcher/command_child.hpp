@@ -69,6 +69,8 @@ struct child_setup {
   /// The user to run as; if absent, the launcher's user.
   std::optional<user_ids> user;
   pid_t launcher = 0;
+  /// The signals to reset; set by `create_child`.
+  std::vector<long> changed_signals;
   alignas(16) std::array<std::byte, 16'384> stack;
 };
 
