@@ -14,34 +14,51 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
+#include <mutex>
+#include <vector>
 
 namespace coppice {
 
 namespace {
 
-constexpr int max_spares = 32;
-
-enum class direction : uint8_t { to_spares, from_spares };
-
-/// Moves a temporary folder to or from the spare ones. This fails if the work
-/// folder is on another file system.
-bool move_spare(const std::filesystem::path& folder, direction way) {
-  auto spares = folder.parent_path().replace_filename("spare-tmp/").string();
-  auto path = temporary_folder_of(folder).string();
-  auto takes = way == direction::from_spares;
-  if (!takes)
-    ::mkdir(spares.c_str(), 0700);
-  for (auto i = 0; i < max_spares; ++i) {
-    auto spare = spares + std::to_string(i);
-    if (::renameat2(AT_FDCWD, (takes ? spare : path).c_str(), AT_FDCWD,
-                    (takes ? path : spare).c_str(), RENAME_NOREPLACE)
-        == 0)
-      return true;
-    if (errno != (takes ? ENOENT : EEXIST))
-      break;
+/// Empty folders that wait in the work folder for later commands. There are
+/// none if that is on another file system. Both functions return whether they
+/// worked.
+class spare_folders {
+public:
+  static spare_folders& instance() {
+    static spare_folders out;
+    return out;
   }
-  return false;
-}
+
+  bool put(const std::filesystem::path& from, const std::string& dir) {
+    constexpr size_t max_spares = 64;
+    const std::lock_guard guard{lock_};
+    auto to = dir + '/' + std::to_string(paths_.size());
+    // This replaces a spare of an earlier incarnation.
+    auto move = [&] { return ::rename(from.c_str(), to.c_str()) == 0; };
+    auto is_moved = paths_.size() < max_spares
+                    && (move() || (::mkdir(dir.c_str(), 0700) == 0 && move()));
+    if (is_moved)
+      paths_.push_back(std::move(to));
+    return is_moved;
+  }
+
+  bool take(const std::filesystem::path& to) {
+    const std::lock_guard guard{lock_};
+    if (paths_.empty())
+      return false;
+    auto from = std::move(paths_.back());
+    paths_.pop_back();
+    return ::renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(),
+                       RENAME_NOREPLACE)
+           == 0;
+  }
+
+private:
+  std::mutex lock_;
+  std::vector<std::string> paths_;
+};
 
 /// Returns whether *path* is an empty, private folder of the node's user.
 bool is_reusable(const std::filesystem::path& path) {
@@ -67,7 +84,7 @@ bool make_temporary_folder(const std::filesystem::path& folder,
                            const proto::CommandUser* user) {
   auto path = temporary_folder_of(folder);
   // Cleaners of /tmp remove folders whose times are old.
-  if (!user && move_spare(folder, direction::from_spares))
+  if (!user && spare_folders::instance().take(path))
     return ::utimensat(AT_FDCWD, path.c_str(), nullptr, 0) == 0;
   auto is_new = ::mkdir(path.c_str(), 0700) == 0;
   // An existing folder is never used, because anybody could have made it.
@@ -87,8 +104,10 @@ void remove_temporary_folder(const std::filesystem::path& folder) {
 }
 
 void recycle_temporary_folder(const std::filesystem::path& folder) {
-  if (!is_reusable(temporary_folder_of(folder))
-      || !move_spare(folder, direction::to_spares))
+  if (auto path = temporary_folder_of(folder);
+      !is_reusable(path)
+      || !spare_folders::instance().put(
+        path, folder.parent_path().replace_filename("spare-tmp")))
     remove_temporary_folder(folder);
 }
 

@@ -28,5 +28,5 @@ CAF_TEST(a command gets an empty private folder whatever the last one did) {
     recycle_temporary_folder(attempt);
     CAF_CHECK(!fs::exists(path));
   }
-  CAF_CHECK(fs::exists(work.path() / "spare-tmp/0"));
+  CAF_CHECK(!fs::is_empty(work.path() / "spare-tmp"));
 }
