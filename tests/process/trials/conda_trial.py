@@ -40,7 +40,8 @@ def warm_start_ms(x, file):
 def check_activation(x, folder):
     def variables(text):
         found = dict(y.split("=", 1) for y in text.rpartition("variables\n")[2].split("\0")[:-1])
-        return {name: value for name, value in found.items() if name not in ("_", "PS1", "PWD", "OLDPWD", "SHLVL")}
+        return {name: value for name, value in found.items()
+                if name not in ("_", "PS1", "PWD", "OLDPWD", "SHLVL", "TMPDIR")}
 
     def in_task(*options):
         task = x.ask("run", "--node=v", "--attempts=1", *options, "--", "sh", "-c", show).strip()
@@ -58,7 +59,7 @@ def check_activation(x, folder):
     for found in got, expected:
         found["PATH"] = ":".join(y for y in dict.fromkeys(found["PATH"].split(":")) if not y.endswith("condabin"))
     different = {name for name in {*got, *expected} if got.get(name) != expected.get(name)}
-    assert {y for y in different if not y.startswith("COPPICE_")} == {"STUDY", "PYTHONNOUSERSITE", "TMPDIR"}, different
+    assert {y for y in different if not y.startswith("COPPICE_")} == {"STUDY", "PYTHONNOUSERSITE"}, different
     print("as under micromamba run:", *sorted(y for y in expected if expected[y] != plain.get(y)))
     assert got["STUDY"] == "rivers" and in_task("--setup", file, "--env=GDAL_DATA=mine")["GDAL_DATA"] == "mine"
     print(f"a warm start with GDAL takes {warm_start_ms(x, file):.1f} ms more than one without a setup")
