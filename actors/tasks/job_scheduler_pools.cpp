@@ -30,10 +30,14 @@ void job_scheduler_state::ask_other_shards(const table_view& view,
     proto::Request request;
     request.mutable_list()->set_product(product->name());
     request.mutable_list()->set_pooled_before(passed.second);
-    // Checking the queue again repeats the question.
-    auto later = [this, number = number, task_class = passed.first] {
+    // Checking the queues again repeats the question, for the earliest binding
+    // in any of them.
+    auto later = [this, number = number] {
       asks_for_pools.erase(number);
-      self->delayed_send(self, ask_again, ready_queues{{{number, task_class}}});
+      for (auto& [needs, task_class] : classes)
+        if (!needs.pools.empty())
+          self->delayed_send(self, ask_again,
+                             ready_queues{{{number, task_class}}});
     };
     self->request(options.cluster, answer_patience, std::move(request))
       .then(

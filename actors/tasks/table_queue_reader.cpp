@@ -102,8 +102,11 @@ bool table_queue_reader::is_clear(uint32_t product, uint32_t task_class,
   auto known = clear_to_.find(product);
   if (known != clear_to_.end() && binding <= known->second)
     return true;
-  auto& passed = unclear_[product];
-  passed = {task_class, std::max(passed.second, binding)};
+  // The earliest binding comes first, because the later ones wait for its
+  // tasks.
+  if (auto& passed = unclear_[product];
+      passed.second == 0 || binding < passed.second)
+    passed = {task_class, binding};
   return false;
 }
 
