@@ -23,25 +23,26 @@ constexpr auto answer_patience = std::chrono::seconds{10};
 
 void job_scheduler_state::ask_other_shards(const table_view& view,
                                            const queue_bindings& xs) {
-  for (auto& [number, passed] : xs) {
+  for (auto& [number, binding] : xs) {
     auto product = get_product(view, number);
     if (!product || !options.cluster || !asks_for_pools.insert(number).second)
       continue;
     proto::Request request;
     request.mutable_list()->set_product(product->name());
-    request.mutable_list()->set_pooled_before(passed.second);
+    request.mutable_list()->set_pooled_before(binding);
     // Checking the queues again repeats the question, for the earliest binding
     // in any of them.
     auto later = [this, number = number] {
       asks_for_pools.erase(number);
+      ready_queues all;
       for (auto& [needs, task_class] : classes)
         if (!needs.pools.empty())
-          self->delayed_send(self, ask_again,
-                             ready_queues{{{number, task_class}}});
+          all.items.push_back({number, task_class});
+      self->delayed_send(self, ask_again, std::move(all));
     };
     self->request(options.cluster, answer_patience, std::move(request))
       .then(
-        [this, number = number, binding = passed.second,
+        [this, number = number, binding = binding,
          later](const proto::Reply& reply) {
           if (reply.has_error() || reply.list().tasks_size() > 0)
             later();

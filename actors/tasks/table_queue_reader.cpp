@@ -104,9 +104,8 @@ bool table_queue_reader::is_clear(uint32_t product, uint32_t task_class,
     return true;
   // The earliest binding comes first, because the later ones wait for its
   // tasks.
-  if (auto& passed = unclear_[product];
-      passed.second == 0 || binding < passed.second)
-    passed = {task_class, binding};
+  auto& earliest = unclear_.try_emplace(product, binding).first->second;
+  earliest = std::min(earliest, binding);
   return false;
 }
 

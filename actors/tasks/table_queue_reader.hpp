@@ -16,8 +16,8 @@
 
 namespace coppice {
 
-/// By product: a class with tasks of a binding, and that binding.
-using queue_bindings = std::map<uint32_t, std::pair<uint32_t, uint32_t>>;
+/// A binding for each of some products.
+using queue_bindings = std::map<uint32_t, uint32_t>;
 
 /// Gives the dispatcher access to the queue in the tables. Skips tasks with
 /// pools until it is clear that no other shard has tasks of earlier bindings
@@ -53,7 +53,7 @@ public:
   /// Returns the number of the attempt that a lease of a waiting task starts.
   uint32_t next_attempt(const task_id& id) const;
 
-  /// Returns the skipped tasks: by product a class, and the highest binding.
+  /// Returns the earliest binding of the skipped tasks of each product.
   const queue_bindings& unclear() const {
     return unclear_;
   }

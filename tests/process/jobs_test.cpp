@@ -116,6 +116,23 @@ CAF_TEST(a pool has its limit also while its product moves) {
   CAF_CHECK_EQUAL(most, 2);
 }
 
+CAF_TEST(pooled tasks start after their product has moved to a shard twice) {
+  auto last = submit({"--pool", "db:1", "--", "sh", "-c",
+                      "until test -e " + path("go") + "; do sleep 0.1; done"});
+  auto shard
+    = run({"products"}).out.find("shard-0") != std::string::npos ? 0 : 1;
+  for (auto i = 1; i <= 3; ++i) {
+    shard = 1 - shard;
+    CAF_CHECK_EQUAL(
+      run({"product", "bind", "default", std::to_string(shard)}).code, 0);
+    if (i != 2)
+      last = submit(
+        {"--pool", "db:1", "--priority", std::to_string(i), "--", "true"});
+  }
+  std::ofstream{path("go")}.flush();
+  CAF_CHECK_EQUAL(run({"watch", last}).code, 0);
+}
+
 CAF_TEST(an attempt that ran out of memory is followed by one with more) {
   // It uses far more than half of its limit before an allocation fails.
   auto eat = "my @x; push @x, 'x' x 1000000 for 1 .. 150;";
