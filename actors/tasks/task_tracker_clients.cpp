@@ -19,6 +19,7 @@
 #include "storage/query/blocked_tasks.hpp"
 #include "storage/query/held_alerts.hpp"
 #include "storage/query/late_pieces.hpp"
+#include "storage/query/restarting_tasks.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/share_rows.hpp"
@@ -207,6 +208,8 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
     note_unmet_dependencies(view, out);
     note_idle_tasks(book, wall_clock_ms(), out);
     warn_of_futile_restarts(view, state_now(), out);
+    note_continuing_tasks(view, book.select([](auto& y) { return y.started; }),
+                          out);
     if (x.by_product())
       count_products(view, state_now(), out);
     return ok();

@@ -7,14 +7,12 @@
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
-#include <limits>
 #include <vector>
 
 namespace coppice {
@@ -44,20 +42,6 @@ bool waits_for_node(const table_view& view, const task_id& id,
                 ? get_attempt(view, id, row.attempt())
                 : std::nullopt;
   return last && last->has_unsaved_work();
-}
-
-/// Returns whether the current attempt has saved progress, or has run much
-/// longer than the previous one.
-bool has_recovered(const table_view& view, const task_id& id,
-                   const proto::TaskRow& row, int64_t now_ms) {
-  if (row.state() != proto::LEASED)
-    return false;
-  auto head = get_checkpoint(view, id);
-  auto last = get_attempt(view, id, row.attempt() - 1);
-  return (head && head->attempt() == row.attempt() && head->is_progress())
-         || (last
-             && now_ms - row.leased_ms()
-                  > 2 * (last->ended_ms() - last->leased_ms()) + 10'000);
 }
 
 } // namespace
@@ -150,32 +134,6 @@ std::string explain_node_wait(const table_view& view, const proto::Task& x) {
          + ", which has progress that is not in the file store yet; 'coppice "
            "drain "
          + node->name() + "' ends the wait";
-}
-
-void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
-                             proto::CountsReply& out) {
-  constexpr task_id last{std::numeric_limits<uint32_t>::max(), 0, 0};
-  std::vector<std::pair<task_id, proto::TaskRow>> all;
-  for (auto& id :
-       get_listed(view, task_list::restarting, {}, last, max_offer_rows))
-    if (auto row = get_task(view, id);
-        row && !row->paused() && !has_recovered(view, id, *row, now_ms))
-      all.emplace_back(id, std::move(*row));
-  if (all.empty())
-    return;
-  auto id = to_string(all.front().first);
-  auto& row = all.front().second;
-  auto& x = *out.add_concerns();
-  x.set_weight(proto::Concern::WARNING);
-  x.set_text(
-    "task " + id + " has restarted " + std::to_string(row.futile_restarts())
-    + " times in a row without saving progress; the last time, "
-    + describe(row.reason())
-    + (all.size() > 1
-         ? "; " + std::to_string(all.size() - 1) + " more tasks keep restarting"
-         : ""));
-  x.set_hint("coppice task " + id);
-  x.set_about("/v1/tasks/" + id);
 }
 
 } // namespace coppice

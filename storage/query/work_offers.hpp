@@ -41,9 +41,4 @@ proto::WakeCommand end_waits_for(const table_view& view,
 /// Explains to users that a task waits for a node; empty if it does not.
 std::string explain_node_wait(const table_view& view, const proto::Task& x);
 
-/// Adds a warning if tasks keep restarting without progress.
-/// @param now_ms State time.
-void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
-                             proto::CountsReply& out);
-
 } // namespace coppice

@@ -60,4 +60,14 @@ machine& lose_manager_when_well(cluster& target, duration deadline) {
   }
 }
 
+bool is_noted_as_continuing(cluster& target, const user_record& user) {
+  auto status = survey_cluster(target).status();
+  for (auto& task : target.tasks_of(user))
+    for (auto& x : status.concerns())
+      if (x.about() == "/v1/tasks/" + task.id()
+          && x.text().find("has continued from") != std::string::npos)
+        return true;
+  return false;
+}
+
 } // namespace coppice::sim

@@ -16,4 +16,8 @@ void await_all_well(cluster& target, duration deadline);
 /// @returns That manager, which is not running.
 machine& lose_manager_when_well(cluster& target, duration deadline);
 
+/// Returns whether `coppice status` says that a task of *user* keeps continuing
+/// from its restart files.
+bool is_noted_as_continuing(cluster& target, const user_record& user);
+
 } // namespace coppice::sim

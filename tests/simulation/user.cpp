@@ -8,6 +8,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "tests/simulation/coverage.hpp"
+#include "tests/simulation/status_rules.hpp"
 #include "tests/simulation/trace.hpp"
 
 namespace coppice::sim {
@@ -111,7 +112,7 @@ private:
     } else if (pick < 32) {
       regenerate();
     } else if (pick < 60) {
-      change_limit();
+      change_limit(1ms * to_ms(between(2s, 7s)));
     } else {
       correct(percent(50));
     }
@@ -176,8 +177,7 @@ private:
     self_.changes.push_back(std::move(done));
   }
 
-  void change_limit() {
-    const duration limit = 1ms * to_ms(between(2s, 7s));
+  void change_limit(duration limit) {
     self_.limits.add(limit);
     for (auto& x : self_.executions)
       x.limits.add(limit);
@@ -206,7 +206,7 @@ private:
     request.mutable_get()->add_ids(self_.id);
     request.mutable_get()->set_full(true);
     request.mutable_get()->set_wait_ms(2'000);
-    for (;; sleep_for(100ms)) {
+    for (auto began = now();; sleep_for(100ms)) {
       auto reply = target_.insist(request);
       require(!reply.has_error() && reply.get().items(0).has_task(), 1,
               self_.number, "the task is lost");
@@ -217,6 +217,8 @@ private:
         cancel();
       else if (task.paused()) // A repeated request may arrive late.
         hold(true);
+      else if (now() > began + 1min && is_noted_as_continuing(target_, self_))
+        change_limit(1h);
     }
   }
 

@@ -4,6 +4,7 @@
 // Tests what happens to checkpoints, tries and lost time when an attempt ends.
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/query/restarting_tasks.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
@@ -477,6 +478,29 @@ CAF_TEST(status names a task that keeps restarting without progress) {
   CAF_CHECK_EQUAL(warnings(), "");
   end(proto::NODE_STOPPED);
   CAF_CHECK(row(id).futile_restarts() == 0);
+}
+
+CAF_TEST(status notes a task that keeps continuing from restart files) {
+  use_format(dependencies_format);
+  begin();
+  auto notes = [&] {
+    proto::CountsReply out;
+    read([&](auto& view) {
+      note_continuing_tasks(view, {{key(id), attempt}}, out);
+    });
+    return out.concerns();
+  };
+  for (uint32_t i = 0; i < many_continuations; ++i) {
+    CAF_CHECK(notes().empty());
+    save_tree(i % 2 == 0 ? 'a' : 'b');
+    end(i % 3 == 0 ? proto::CONTINUED : proto::ATTEMPT_TIMEOUT);
+  }
+  CAF_REQUIRE_EQUAL(notes().size(), 1);
+  CAF_CHECK(notes()[0].weight() == proto::Concern::NOTICE);
+  CAF_CHECK(row(id).tries() == 0);
+  // A program that sends a checkpoint has chosen what counts as progress.
+  save_text("step 11");
+  CAF_CHECK(notes().empty());
 }
 
 CAF_TEST(retry_on decides which ends another attempt may follow) {

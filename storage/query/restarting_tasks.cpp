@@ -1,0 +1,101 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "storage/query/restarting_tasks.hpp"
+
+#include "runtime/task/reason_text.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <fmt/format.h>
+
+#include <limits>
+
+namespace coppice {
+
+namespace {
+
+/// Maximum number of tasks that one query reads.
+constexpr size_t max_restarting_rows = 2'000;
+
+/// Returns whether the current attempt has saved progress, or has run much
+/// longer than the previous one.
+bool has_recovered(const table_view& view, const task_id& id,
+                   const proto::TaskRow& row, int64_t now_ms) {
+  if (row.state() != proto::LEASED)
+    return false;
+  auto head = get_checkpoint(view, id);
+  auto last = get_attempt(view, id, row.attempt() - 1);
+  return (head && head->attempt() == row.attempt() && head->is_progress())
+         || (last
+             && now_ms - row.leased_ms()
+                  > 2 * (last->ended_ms() - last->leased_ms()) + 10'000);
+}
+
+/// Returns whether the latest attempts before *x* have all ended as planned.
+bool keeps_continuing(const table_view& view, const attempt_key& x) {
+  auto head = get_checkpoint(view, x.task);
+  if (!head || head->tree().empty() || !head->is_progress())
+    return false;
+  for (uint32_t back = 1; back <= many_continuations; ++back) {
+    auto ended = get_attempt(view, x.task, x.attempt - back);
+    if (!ended
+        || (ended->reason() != proto::ATTEMPT_TIMEOUT
+            && ended->reason() != proto::CONTINUED))
+      return false;
+  }
+  return true;
+}
+
+} // namespace
+
+void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
+                             proto::CountsReply& out) {
+  constexpr task_id last{std::numeric_limits<uint32_t>::max(), 0, 0};
+  std::vector<std::pair<task_id, proto::TaskRow>> all;
+  for (auto& id :
+       get_listed(view, task_list::restarting, {}, last, max_restarting_rows))
+    if (auto row = get_task(view, id);
+        row && !row->paused() && !has_recovered(view, id, *row, now_ms))
+      all.emplace_back(id, std::move(*row));
+  if (all.empty())
+    return;
+  auto id = to_string(all.front().first);
+  auto& row = all.front().second;
+  auto& x = *out.add_concerns();
+  x.set_weight(proto::Concern::WARNING);
+  x.set_text(
+    "task " + id + " has restarted " + std::to_string(row.futile_restarts())
+    + " times in a row without saving progress; the last time, "
+    + describe(row.reason())
+    + (all.size() > 1
+         ? "; " + std::to_string(all.size() - 1) + " more tasks keep restarting"
+         : ""));
+  x.set_hint("coppice task " + id);
+  x.set_about("/v1/tasks/" + id);
+}
+
+void note_continuing_tasks(const table_view& view,
+                           const std::vector<attempt_key>& running,
+                           proto::CountsReply& out) {
+  std::vector<attempt_key> all;
+  size_t read = 0;
+  for (auto& key : running)
+    if (key.attempt > many_continuations && ++read <= max_restarting_rows
+        && keeps_continuing(view, key))
+      all.push_back(key);
+  if (all.empty())
+    return;
+  auto id = to_string(all.front().task);
+  auto& x = *out.add_concerns();
+  x.set_weight(proto::Concern::NOTICE);
+  x.set_text(fmt::format(
+    "task {}{} has continued from its restart files at least {} times in a "
+    "row; check that it advances, because even a changed log counts as "
+    "progress",
+    id, all.size() > 1 ? fmt::format(" (and {} more)", all.size() - 1) : "",
+    many_continuations));
+  x.set_hint("coppice task " + id);
+  x.set_about("/v1/tasks/" + id);
+}
+
+} // namespace coppice
