@@ -28,7 +28,7 @@
 #include "actors/worker/unsaved_work.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
-#include "config/node/disk_troubles.hpp"
+#include "config/node/disk_problems.hpp"
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/guarded.hpp"
@@ -280,7 +280,7 @@ private:
     options.measure_disk
       = [dir = config_.data.dir, reserve] { return disk_space(dir, reserve); };
     options.find_troubles = [this, known = start_.trouble] {
-      auto all = disk_troubles(config_);
+      auto all = disk_problems(config_);
       if (!known.empty())
         all.push_back(known);
       if (own_cluster_failed_)

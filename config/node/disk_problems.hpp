@@ -12,7 +12,7 @@ namespace coppice {
 
 /// Returns a sentence if the data folder of a running node is gone, and one for
 /// each of its disks that has less than `storage.reserve` free.
-std::vector<std::string> disk_troubles(const node_config& x);
+std::vector<std::string> disk_problems(const node_config& x);
 
 /// Returns a clause on what has filled the disk of a node's folder. It names no
 /// file that must not be deleted.

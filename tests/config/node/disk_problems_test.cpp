@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "config/node/disk_troubles.hpp"
+#include "config/node/disk_problems.hpp"
 
 #include "tests/support/temp_folder.hpp"
 

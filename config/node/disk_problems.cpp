@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "config/node/disk_troubles.hpp"
+#include "config/node/disk_problems.hpp"
 
 #include "config/node/data_folder.hpp"
 #include "runtime/text/utf8.hpp"
@@ -80,7 +80,7 @@ std::string describe_disk_use(const fs::path& dir, uint64_t used_bytes) {
   return to_valid_utf8(out);
 }
 
-std::vector<std::string> disk_troubles(const node_config& x) {
+std::vector<std::string> disk_problems(const node_config& x) {
   if (!is_data_folder(x.data.dir))
     return {"its data folder '" + x.data.dir.string()
             + "' was deleted while it ran: it accepts no new data, and what it "
