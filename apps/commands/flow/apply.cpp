@@ -286,6 +286,15 @@ exit_code add_leftovers(context& ctx, const apply_input& order,
   return code;
 }
 
+/// Applying unchanged files succeeds even if the cluster refuses changes. Who
+/// may not change a definition cannot prune it either, and needs no warning.
+void warn_of_unrecorded_origins(context& ctx, const proto::Error& why) {
+  if (why.code() != static_cast<uint32_t>(ec::forbidden))
+    ctx.complain("warning: --prune may miss these definitions, because the "
+                 "cluster has not recorded their files: "
+                 + why.message());
+}
+
 exit_code apply_all(context& ctx, apply_input order) {
   auto& all = order.all;
   local_inputs inputs;
@@ -325,9 +334,9 @@ exit_code apply_all(context& ctx, apply_input order) {
   proto::Reply reply;
   if (change.ByteSizeLong() > 0 && !order.is_diff) {
     auto answer = ctx.cluster().ask(std::move(request));
-    // Even a viewer may apply files that change nothing.
-    if ((!is_unchanged || order.prunes || !answer)
-        && !ctx.take_reply(std::move(answer), reply, code))
+    if (is_unchanged && !order.prunes && answer && answer.value().has_error())
+      warn_of_unrecorded_origins(ctx, answer.value().error());
+    else if (!ctx.take_reply(std::move(answer), reply, code))
       return code;
   }
   ctx.out << summary;
