@@ -73,6 +73,8 @@ bool record_warning(const std::string& text,
   auto is_new = std::ranges::count(xs, subject(clean), subject) == 0;
   if (is_new && xs.size() < max_warnings)
     xs.Add(std::move(clean));
+  else if (is_new && xs.size() == max_warnings)
+    xs.Add("its log has more warnings");
   return is_new;
 }
 

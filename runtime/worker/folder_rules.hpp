@@ -32,7 +32,8 @@ google::protobuf::RepeatedPtrField<std::string>
 outputs_missing_in(const proto::CheckpointInfo& x,
                    const proto::TaskFiles& files);
 
-/// Adds a warning to *xs*, unless they have it, or have several already.
+/// Adds a warning to *xs*, unless they have it. If they have several already,
+/// adds a reference to the log instead.
 /// @returns Whether *xs* did not have it.
 bool record_warning(const std::string& text,
                     google::protobuf::RepeatedPtrField<std::string>& xs);

@@ -400,6 +400,10 @@ CAF_TEST(a file that each attempt leaves behind hides no other warning) {
                    xs);
   CAF_REQUIRE_EQUAL(xs.size(), 2);
   CAF_CHECK(xs[1].starts_with("it resumed without db"));
+  for (const auto* text : {"third", "fourth", "fifth"})
+    CAF_CHECK(record_warning(text, xs));
+  CAF_REQUIRE_EQUAL(xs.size(), 4);
+  CAF_CHECK_EQUAL(xs[3], "its log has more warnings");
 }
 
 CAF_TEST(an input is read again only if it was edited) {
