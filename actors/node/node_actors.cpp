@@ -25,7 +25,6 @@
 #include "actors/worker/environments/environment_list.hpp"
 #include "actors/worker/kinds/checksum.hpp"
 #include "actors/worker/kinds/reporter_file.hpp"
-#include "actors/worker/unsaved_work.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/disk_problems.hpp"
@@ -36,7 +35,6 @@
 #include "runtime/os/log.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
-#include "runtime/text/utf8.hpp"
 #include "storage/consensus/replica_boot.hpp"
 
 #include <caf/actor_system.hpp>
@@ -177,20 +175,13 @@ private:
     }
     if (!has_started_ || exit_code_ != 0)
       return {};
-    auto work = !services_->empty() || (has_kept_services_ && !is_registered_)
-                  ? "services"
-                  : describe_unsaved_work(config_);
-    if (work.empty() && commands_.pool->taken(true) > 0)
-      work = "running tasks";
-    if (!work.empty())
-      return work;
-    if (auto noted = binding_.switch_to(id); !noted)
-      return "a failing disk: " + to_valid_utf8(noted.error().message);
-    log::warn(
-      "node {} is idle, and restarts to join another cluster of the same name",
-      config_.node.id);
-    restart();
-    return {};
+    auto work = binding_.switch_to(
+      id, {.has_services
+           = !services_->empty() || (has_kept_services_ && !is_registered_),
+           .has_tasks = commands_.pool->taken(true) > 0});
+    if (work.empty())
+      restart();
+    return work;
   }
 
   /// Ends the process, which the keeper starts again.
