@@ -18,10 +18,11 @@ from clocked_cluster import PATIENCE, eventually
 from coppice._calls import series
 from real_cluster import ClusterTest, cli
 
+# If a busy machine made its calls count as long, each of the 200 would start Python.
 SWEEP = """
 import coppice, dataclasses, os, sys, time
 from coppice._calls import series
-series.PROBE_SECONDS = 600
+series.LONG_SECONDS = series.PROBE_SECONDS = series.MIN_LOAD_SECONDS = 600
 @dataclasses.dataclass
 class Setting:
     number: int
@@ -75,7 +76,7 @@ class ExecutorTest(ClusterTest):
             return await asyncio.get_running_loop().run_in_executor(pool, pow, 2, 5)
         pool = self.pool(pool="one:1")
         self.assertEqual(asyncio.run(awaited()), 32)
-        first, second, third = (pool.submit(time.sleep, x) for x in (99, 0, 0))
+        first, second, third = (pool.submit(time.sleep, x) for x in (999, 0, 0))
         eventually(first.running, "it runs")
         self.assertEqual((first.cancel(), second.cancel()), (False, True))
         self.assertEqual(concurrent.futures.wait([first, second], 0).done, {second})
