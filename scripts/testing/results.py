@@ -18,6 +18,9 @@ from xml.etree import ElementTree
 MAX_LINES = 200
 MIN_LINES_PER_TEST = 10
 MAX_LINE_LENGTH = 300
+MAX_CAUSES_PER_TEST = 4
+# How unittest, Python, CAF, the sanitizers and our harnesses name a failure.
+CAUSE = re.compile(r"\s*(FAIL|ERROR|SUMMARY:|REQUIRED:|!! |[\w.]+(Error|Expired)\b)")
 # What tests/support/process_dump.py prints for a process. It would crowd out the failed check.
 STACKS = re.compile(r"^== stacks of .*\n(  .*\n)*", re.MULTILINE)
 # A skip of our harnesses, or of Python's unittest.
@@ -59,6 +62,12 @@ def excerpt(lines: list[str], limit: int) -> list[str]:
     return [x[:MAX_LINE_LENGTH] for x in lines]
 
 
+def causes(result: Result) -> list[str]:
+    """Returns the first lines that name a failure, or else the last lines."""
+    found = [x for x in result.lines if CAUSE.match(x)] or result.lines[-MAX_CAUSES_PER_TEST:]
+    return [x.strip()[:MAX_LINE_LENGTH] for x in found[:MAX_CAUSES_PER_TEST]]
+
+
 def main(preset: str, report: str) -> None:
     results = results_of(preset)
     failed = [x for x in results if x.has_failed]
@@ -67,6 +76,8 @@ def main(preset: str, report: str) -> None:
             limit = max(MIN_LINES_PER_TEST, MAX_LINES // len(failed))
             print(f"\n-- {x.name}, from build/{preset}/Testing/Temporary/LastTest.log",
                   *excerpt(x.lines, limit), sep="\n", file=file)
+    with open(f"{report}/causes", "a", encoding="utf-8") as file:
+        file.writelines(f"{x.name}: {line}\n" for x in failed for line in causes(x))
     with open(f"{report}/skipped", "a", encoding="utf-8") as file:
         file.writelines(f"{x.name}: {reason}\n" for x in results for reason in skip_reasons(x))
     print(*(x.name for x in failed))

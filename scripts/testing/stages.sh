@@ -4,7 +4,8 @@
 #
 # Runs the stages of scripts/test and .ci/run. After a stage has failed, the others
 # still run. A long log may be cut, so the output ends with a summary: the output
-# of what has failed, the skipped tests, the failed stages, and CTest's counts.
+# of what has failed, the skipped tests, a few lines for each failed test, the
+# failed stages, and CTest's counts.
 
 current=
 declare -A idlers=()
@@ -21,7 +22,7 @@ begin_stages() {
   if [[ -z $report ]]; then
     owns_report=true
     report=$(mktemp -d -t coppice-report-XXXXXX)
-    touch "$report"/{output,skipped,result,counts}
+    touch "$report"/{output,skipped,causes,result,counts}
   fi
   mkdir -p build
   trap end_stages EXIT
@@ -86,6 +87,7 @@ install_test_tools() {
 print_summary() {
   [[ ! -s $report/output ]] || { say "output of the failures"; cat "$report/output"; }
   [[ ! -s $report/skipped ]] || { say "skipped, in whole or in part"; cat "$report/skipped"; }
+  [[ ! -s $report/causes ]] || { say "the failed tests in short"; cat "$report/causes"; }
   [[ ! -s $report/result && ! -s $report/counts ]] || say "result after $((SECONDS / 60)) min $((SECONDS % 60)) s"
   cat "$report/result" "$report/counts"
 }

@@ -92,6 +92,12 @@ class Stages(unittest.TestCase):
         self.assertRegex(self.repeated, r"(?s)\nfirst\n.*lines left out.*\n100000\nlast")
         self.assertLess(self.repeated.count("\n"), 250)
 
+    def test_the_last_lines_name_the_cause_of_each_failed_test(self):
+        self.write("suite", "#!/bin/sh\nseq 500; echo TimeoutError: in $2; seq 500; exit 1")
+        self.run_script("nothing", "scripts/test")
+        for name in "unit.a", "process.b":
+            self.assertIn(f"{name}: TimeoutError: in {name}", self.output.splitlines()[-10:])
+
     def test_a_skip_is_listed_wherever_it_is_printed(self):
         self.write("suite", "#!/bin/sh\nseq 10000; echo 'SKIPPED: no GPU'; echo test_x ... skipped no S3")
         self.assertEqual(self.run_script("nothing", "scripts/test", "b"), (0, [PASSED(1)]))
