@@ -6,7 +6,8 @@
 set(COPPICE_TEST_LIST "${PROJECT_BINARY_DIR}/tests.tsv")
 file(WRITE "${COPPICE_TEST_LIST}" "")
 
-# CTest starts the longest tests first.
+# CTest starts the longest tests first, and counts a busy one as several.
+set(COPPICE_BUSY_TEST_SLOTS 3)
 set(durations "${CMAKE_CURRENT_LIST_DIR}/../tests/durations.txt")
 file(READ "${durations}" coppice_durations)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${durations}")
@@ -22,9 +23,8 @@ endforeach()
 #   FILES    what it runs; by default that script, or the sources of that target
 #   NEEDS    other targets; tests of processes always get the program
 #   TIMEOUT  in seconds; it only catches hangs, since some machines are slow
-#   LANE     tests of one lane take turns, because together they would starve others
 function(coppice_add_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "LANE;TIMEOUT" "COMMAND;FILES;NEEDS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;FILES;NEEDS")
   string(REGEX MATCH "^[a-z]+" label "${name}")
   if(NOT TARGET coppice_${label}_tests)
     message(FATAL_ERROR "The name of the test ${name} must begin with a label, as in process.${name}")
@@ -47,12 +47,16 @@ function(coppice_add_test name)
     set(arg_TIMEOUT 900)
   endif()
   set(cost 1)
-  if(coppice_durations MATCHES "\n *([0-9]+) ${name}\n")
+  set(slots 1)
+  if(coppice_durations MATCHES "\n *([0-9]+) ${name}( busy)?\n")
     set(cost ${CMAKE_MATCH_1})
+    if(CMAKE_MATCH_2)
+      set(slots ${COPPICE_BUSY_TEST_SLOTS})
+    endif()
   endif()
   add_test(NAME ${name} COMMAND ${program} ${arg_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${arg_TIMEOUT}
-    COST ${cost} RESOURCE_LOCK "${arg_LANE}" SKIP_RETURN_CODE 77)
+    COST ${cost} PROCESSORS ${slots} SKIP_RETURN_CODE 77)
   # CTest kills a test at its timeout, so `audited` prints the processes earlier.
   math(EXPR dump_after "${arg_TIMEOUT} - 30")
   # Debian's Python has the modules that tests need, and starts faster than a shim.

@@ -102,10 +102,10 @@ foreach(part secure renewals switch)
   coppice_add_test(process.tls_${part}_trial COMMAND trials/tls_trial.py ${coppice} ${part})
 endforeach()
 foreach(store managers imitation)
-  coppice_add_test(process.files_trial_${store} LANE files
+  coppice_add_test(process.files_trial_${store}
     COMMAND trials/files_trial.py ${coppice} ${store})
 endforeach()
-coppice_add_test(process.large_files_trial LANE files
+coppice_add_test(process.large_files_trial
   COMMAND trials/large_files_trial.py ${coppice} --megabytes 96 --replacements 3)
 # promtool is there if scripts/install-prometheus has run.
 coppice_add_test(process.monitoring_trial

@@ -28,7 +28,7 @@ namespace {
 namespace fs = std::filesystem;
 
 /// Ends a seed that spins, or blocks in a function that os/ does not replace.
-constexpr unsigned max_real_seconds = test::is_sanitized ? 800 : 120;
+constexpr unsigned max_real_seconds = test::is_sanitized ? 800 : 300;
 
 fs::path make_folder() {
   struct statfs memory {};
