@@ -15,6 +15,15 @@ namespace coppice::sim {
 
 namespace {
 
+/// Each shard of a new cluster refuses a kind until a worker has connected to
+/// it.
+bool is_kind_unknown(const proto::Reply& x) {
+  return !x.has_error()
+         && x.submit().items(0).error().message().find(
+              "no worker has registered")
+              != std::string::npos;
+}
+
 class user {
 public:
   user(cluster& target, user_record& self) : target_(target), self_(self) {}
@@ -85,6 +94,9 @@ private:
     proto::Request request;
     request.mutable_submit()->add_specs(spec.SerializeAsString());
     auto reply = target_.insist(request);
+    for (; self_.id.empty() && is_kind_unknown(reply);
+         reply = target_.insist(request))
+      sleep_for(300ms);
     record(self_.number, "gets " + reply.ShortDebugString());
     auto id = reply.has_error() ? "" : reply.submit().items(0).id();
     // A dependency is refused if the product has moved to another shard.
