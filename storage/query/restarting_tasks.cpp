@@ -8,7 +8,9 @@
 
 #include <fmt/format.h>
 
+#include <algorithm>
 #include <limits>
+#include <map>
 
 namespace coppice {
 
@@ -46,6 +48,15 @@ bool keeps_continuing(const table_view& view, const attempt_key& x) {
   return true;
 }
 
+/// Names several, because a task that advances must not hide one that is stuck.
+std::string name_some_tasks(const std::vector<std::string>& ids) {
+  auto named = std::min<ptrdiff_t>(std::ssize(ids), 10);
+  auto others = std::ssize(ids) - named;
+  return fmt::format("{} {}{}", named == 1 ? "task" : "tasks",
+                     fmt::join(ids.begin(), ids.begin() + named, ", "),
+                     others > 0 ? fmt::format(" and {} more", others) : "");
+}
+
 } // namespace
 
 void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
@@ -77,25 +88,25 @@ void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
 void note_continuing_tasks(const table_view& view,
                            const std::vector<attempt_key>& running,
                            proto::CountsReply& out) {
-  std::vector<attempt_key> all;
+  // Members see only the notes of their own products.
+  std::map<uint32_t, std::vector<std::string>> by_product;
   size_t read = 0;
   for (auto& key : running)
     if (key.attempt > many_continuations && ++read <= max_restarting_rows
         && keeps_continuing(view, key))
-      all.push_back(key);
-  if (all.empty())
-    return;
-  auto id = to_string(all.front().task);
-  auto& x = *out.add_concerns();
-  x.set_weight(proto::Concern::NOTICE);
-  x.set_text(fmt::format(
-    "task {}{} has continued from its restart files at least {} times in a "
-    "row; check that it advances, because even a changed log counts as "
-    "progress",
-    id, all.size() > 1 ? fmt::format(" (and {} more)", all.size() - 1) : "",
-    many_continuations));
-  x.set_hint("coppice task " + id);
-  x.set_about("/v1/tasks/" + id);
+      by_product[key.task.product].push_back(to_string(key.task));
+  for (auto& [number, ids] : by_product) {
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::NOTICE);
+    x.set_text(fmt::format(
+      "{} continued from restart files at least {} times in a row; check that "
+      "the work advances, because even a changed log counts as progress",
+      name_some_tasks(ids), many_continuations));
+    x.set_hint("coppice logs " + ids.front());
+    x.set_about("/v1/tasks/" + ids.front());
+    if (auto product = get_product(view, number))
+      x.set_product(product->name());
+  }
 }
 
 } // namespace coppice

@@ -65,7 +65,7 @@ bool is_noted_as_continuing(cluster& target, const user_record& user) {
   for (auto& task : target.tasks_of(user))
     for (auto& x : status.concerns())
       if (x.about() == "/v1/tasks/" + task.id()
-          && x.text().find("has continued from") != std::string::npos)
+          && x.text().find("continued from restart files") != std::string::npos)
         return true;
   return false;
 }

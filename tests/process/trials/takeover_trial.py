@@ -47,7 +47,7 @@ def check_continue(x):
     x.submit("--resume=state", "--continue-on=85", "--attempts=2", script="echo >state; exit 85")
     assert x.run("watch", x.id).returncode != 0 and x.task()["attempt"] == 3
     x.submit("--resume=.", "--continue-on=85", script="echo >>log; [ $COPPICE_ATTEMPT -le 10 ] || sleep 1h; exit 85")
-    eventually(lambda: f"task {x.id} has continued" in x.run("status").stdout, "the note", pause=0.2)
+    eventually(lambda: f"task {x.id} continued from" in x.run("status").stdout, "the note", pause=0.2)
 
 
 def check_removed_input(x):

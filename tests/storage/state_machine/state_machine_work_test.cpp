@@ -497,6 +497,8 @@ CAF_TEST(status notes a task that keeps continuing from restart files) {
   }
   CAF_REQUIRE_EQUAL(notes().size(), 1);
   CAF_CHECK(notes()[0].weight() == proto::Concern::NOTICE);
+  CAF_CHECK(notes()[0].text().starts_with("task 1.1.1 continued"));
+  CAF_CHECK(!notes()[0].product().empty());
   CAF_CHECK(row(id).tries() == 0);
   // A program that sends a checkpoint has chosen what counts as progress.
   save_text("step 11");
