@@ -36,8 +36,7 @@ result<> move_shard_folders(const fs::path& from, const fs::path& to) {
       fs::rename(x, to / x.filename(), err);
     if (err)
       out = error{ec::system_failure,
-                  fmt::format("cannot move {} to {}: {}", x.string(),
-                              to.string(), err.message())};
+                  fmt::format("{}: {}", to.string(), err.message())};
   }
   return out;
 }
@@ -80,7 +79,8 @@ cluster_binding::cluster_binding(const node_config& config)
   for (auto& root : roots)
     if (auto moved = move_shard_folders(former_folder(root, *id_), root);
         !moved)
-      log::warn("{}", moved.error().message);
+      log::warn("cannot move logs and folders back to {}",
+                moved.error().message);
 }
 
 void cluster_binding::confirm(uint64_t id) {
@@ -103,7 +103,8 @@ std::string cluster_binding::switch_to(uint64_t id, running_work running) {
         ? replace_file(file_, fmt::format("{:x} {:x}\n", id_->load(), id))
         : last_switch_;
   if (!noted)
-    return "a failing disk: " + to_valid_utf8(noted.error().message);
+    return "files that it cannot set aside (remove the cause, and restart it): "
+           + to_valid_utf8(noted.error().message);
   log::warn(
     "node {} is idle, and restarts to join another cluster of the same name",
     config_.node.id);

@@ -9,6 +9,7 @@
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/command_steps.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace coppice {
@@ -186,8 +187,11 @@ void command_steps::on_checkpoint_stored(command_step& step,
   } else if (failure && !is_job_cancelled_) {
     report_unsaved(step, failure->message);
   } else if (has_no_files) {
-    report_unsaved(step, "the command has written none of its --resume files; "
-                         "'--resume .' keeps all files");
+    report_unsaved(step,
+                   std::ranges::count(spec_->exec().files().resume(), ".") > 0
+                     ? "the command has written no file in its working folder"
+                     : "the command has written none of its --resume files; "
+                       "'--resume .' keeps all files");
   }
   advance(step);
 }

@@ -289,7 +289,9 @@ exit_code add_leftovers(context& ctx, const apply_input& order,
 /// Applying unchanged files succeeds even if the cluster refuses changes. Who
 /// may not change a definition cannot prune it either, and needs no warning.
 void warn_of_unrecorded_origins(context& ctx, const proto::Error& why) {
-  if (why.code() != static_cast<uint32_t>(ec::forbidden))
+  // A missing role has no error code of its own.
+  if (why.code() != static_cast<uint32_t>(ec::forbidden)
+      && !why.message().starts_with("this needs the role"))
     ctx.complain("warning: --prune may miss these definitions, because the "
                  "cluster has not recorded their files: "
                  + why.message());

@@ -53,7 +53,7 @@ CAF_TEST(a worker that cannot move its logs keeps them and stays) {
   std::ofstream{obstacle} << "not a folder";
   CAF_CHECK_EQUAL(start().switch_to(2, {}), "");
   CAF_CHECK(
-    start().switch_to(2, {}).starts_with("a failing disk: cannot move"));
+    start().switch_to(2, {}).starts_with("files that it cannot set aside"));
   remove(obstacle);
   CAF_CHECK(*start().id() == 1 && exists(log));
 }
