@@ -137,7 +137,9 @@ class Trial:
     def check_adoption(self):
         data = b"".join(self.rng.randbytes(1 << 19).hex().encode() for _ in range(self.args.megabytes))
         (self.folder / "large").write_bytes(data)
-        ids = [self.run(f"p{i % 4}", WRITER) for i in range(self.args.commands)]
+        # Each worker needs a command, because an idle launcher does not outlive its node.
+        pins = [f"--node={x.name}" for x in self.cluster.workers]
+        ids = [self.run(f"p{i % 4}", WRITER, *pins[i:i + 1]) for i in range(self.args.commands)]
         xz = self.run("p0", "{ cat large; until [ -e go ]; do sleep 0.3; done; } | xz -T1 >large.xz")
         self.await_all([*ids, xz], "RUNNING")
         self.restart_often(xz)
