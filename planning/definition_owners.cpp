@@ -3,10 +3,10 @@
 
 #include "planning/definition_owners.hpp"
 
-#include "runtime/access/people.hpp"
+#include "planning/definition_rules.hpp"
+#include "planning/run_owners.hpp"
 #include "runtime/share/owner.hpp"
 #include "storage/rows/definition_tables.hpp"
-#include "storage/rows/trust_rows.hpp"
 
 #include <algorithm>
 #include <set>
@@ -38,6 +38,30 @@ bool has_private_env(const proto::DefinitionCommand& x) {
             });
 }
 
+/// Returns the authors of the stored flows that the definitions in *x* use.
+author_list authors_of_used_flows(const table_view& view,
+                                  const proto::DefinitionCommand& x) {
+  flow_collector used{view};
+  std::set<std::string> replaced;
+  for (auto& flow : x.put()) {
+    used.replace(flow);
+    replaced.insert(flow.name());
+  }
+  for (auto& flow : x.put())
+    used.add_below(flow);
+  for (auto& trigger : x.put_triggers())
+    if (!trigger.flow().empty())
+      used.add(trigger.flow());
+  author_list out;
+  for (auto& [name, flow] : used.all())
+    if (auto row = get_definition(view, definition_kind::flow, name);
+        row && !replaced.contains(name)) {
+      mark_author(view, *row);
+      out.push_back(author_of(*row));
+    }
+  return out;
+}
+
 } // namespace
 
 result<std::vector<std::string>> check_owners(const table_view& view,
@@ -48,6 +72,10 @@ result<std::vector<std::string>> check_owners(const table_view& view,
                  "definitions are readable by everybody, so they cannot have "
                  "private_env; use a secret"};
   auto caller = owner_named_by(x.by());
+  if (auto okay
+      = check_flow_owners(caller, authors_of_used_flows(view, change));
+      !okay)
+    return okay.error();
   auto is_member = x.role() == proto::MEMBER;
   auto names = replaced_names(change);
   if (is_member)
@@ -69,23 +97,6 @@ result<std::vector<std::string>> check_owners(const table_view& view,
         out.push_back(name + " belonged to " + row->owner());
     }
   return out;
-}
-
-result<> check_flow_owners(const table_view& view, const std::string& owner,
-                           const proto::FlowRun& x) {
-  if (!runs_apart(get_person(view, owner)))
-    return ok();
-  std::vector names{x.flow().name()};
-  for (auto& flow : x.flows())
-    names.push_back(flow.name());
-  for (auto& name : names)
-    if (auto row = get_definition(view, definition_kind::flow, name);
-        row && row->owner() != owner)
-      return error{ec::invalid_argument, "it runs under the uid of " + owner
-                                           + ", but the flow " + name
-                                           + " belongs to somebody else; "
-                                           + owner + " must apply that flow"};
-  return ok();
 }
 
 proto::FlowsReply find_origins(const table_view& view,

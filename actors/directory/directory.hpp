@@ -365,6 +365,12 @@ struct directory_state {
   /// Creates a task that runs a flow, and submits it.
   void start_run(const proto::Request& x, const reply_handler& f);
 
+  /// Returns the submit for a `StartFlowRequest`, in the name of the person
+  /// whose rights the run has.
+  /// @param known The flow, and all flows that it runs.
+  result<proto::Request> make_submit(const proto::Request& x,
+                                     const proto::Reply& known) const;
+
   /// @param known The flow, and all flows that it runs.
   result<proto::TaskSpec> make_run(const proto::StartFlowRequest& x,
                                    const proto::FlowsReply& known) const;

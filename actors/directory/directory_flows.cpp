@@ -7,8 +7,10 @@
 #include "actors/replies.hpp"
 #include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
+#include "planning/run_owners.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/text/spelling.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/last_run_rows.hpp"
@@ -34,6 +36,7 @@ proto::Reply directory_state::flows(const proto::Request& request) const {
       if (auto last
           = get_last_run(view, definition_kind::flow, row.flow().name()))
         *item.mutable_last() = std::move(*last);
+      mark_author(view, row);
       *item.mutable_definition() = std::move(row);
     };
     flow_collector below{view};
@@ -66,16 +69,34 @@ void directory_state::start_run(const proto::Request& x,
   ask(cluster_group, std::move(definition), [this, x, f](proto::Reply& reply) {
     if (reply.has_error())
       return f(reply);
-    auto spec = make_run(x.start_flow(), reply.flows());
-    if (!spec) {
-      reply = refusal(spec.error());
-      return f(reply);
-    }
-    proto::Request request;
-    request.set_by(x.by());
-    request.mutable_submit()->add_specs(spec.value().SerializeAsString());
-    submit(request, f);
+    auto request = make_submit(x, reply);
+    if (request)
+      return submit(request.value(), f);
+    reply = refusal(request.error());
+    f(reply);
   });
+}
+
+result<proto::Request>
+directory_state::make_submit(const proto::Request& x,
+                             const proto::Reply& known) const {
+  auto run = make_run(x.start_flow(), known.flows());
+  if (!run)
+    return run.error();
+  auto flows = authors_of(definitions_in(known));
+  auto& started = *std::ranges::find(flows, x.start_flow().name(),
+                                     &definition_author::definition);
+  // Without the row of a member, `submit` would not restrict the run.
+  result<> okay = to_error(not_leader(cluster_group).error());
+  if (!started.is_member)
+    okay = ok();
+  else if (person_named_by(author_for(started.owner)).is_member())
+    read_cluster([&](const table_view& view) {
+      okay = check_parameter_rights(view, x, started, run.value().flow());
+    });
+  if (!okay)
+    return okay.error();
+  return submit_by_hand(x, started, flows, std::move(run.value()));
 }
 
 result<proto::TaskSpec>

@@ -6,10 +6,13 @@
 // stores the current definition.
 
 #include "actors/directory/directory.hpp"
+#include "actors/replies.hpp"
+#include "planning/run_owners.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/run_renewal.hpp"
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -18,13 +21,6 @@
 namespace coppice {
 
 namespace {
-
-definition_list definitions_in(const proto::Reply& x) {
-  definition_list out;
-  for (auto& item : x.flows().flows())
-    *out.Add() = item.definition();
-  return out;
-}
 
 /// Replaces the `origin` of each item with a warning if its flow has changed
 /// since the run started.
@@ -67,12 +63,13 @@ void directory_state::retry(proto::Request& x, const reply_handler& f) {
 
 void directory_state::retry_latest(const proto::Request& x,
                                    const reply_handler& f) {
-  auto forward = [this, request = x, f](proto::Reply& found) mutable {
-    if (found.has_error())
-      return f(found);
-    *request.mutable_retry_latest()->mutable_definitions()
+  auto forward = [this, request = x, f](const std::string& owner,
+                                        proto::Reply& found) mutable {
+    auto& latest = *request.mutable_retry_latest()->mutable_definitions()
       = definitions_in(found);
-    route_ids(request, f);
+    if (auto okay = check_flow_owners(owner, authors_of(latest)); !okay)
+      found = refusal(okay.error());
+    found.has_error() ? f(found) : route_ids(request, f);
   };
   proto::Request get;
   get.mutable_get()->add_ids(x.retry_latest().id());
@@ -82,11 +79,11 @@ void directory_state::retry_latest(const proto::Request& x,
       return f(reply);
     auto& items = reply.get().items();
     if (items.empty() || !items[0].task().spec().has_flow())
-      return forward(reply); // The task's shard reports the error.
+      return forward("", reply); // The task's shard reports the error.
     auto& run = items[0].task().spec().flow();
     auto& flow = run.flow().name();
     ask_definitions({flow}, {run.trigger().empty() ? flow : run.trigger()},
-                    forward);
+                    std::bind_front(forward, items[0].task().owner()));
   });
 }
 

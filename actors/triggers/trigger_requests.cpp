@@ -8,6 +8,7 @@
 #include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
 #include "planning/format_needs.hpp"
+#include "planning/run_owners.hpp"
 #include "planning/triggers/node_firings.hpp"
 #include "planning/triggers/unstarted_firings.hpp"
 #include "runtime/event/event_data.hpp"
@@ -48,6 +49,25 @@ void describe(proto::DefinitionRow row, const due_list::entry* known,
     x.set_next_ms(known->wake * 1'000);
 }
 
+/// Returns the request that submits the run for a `FireRequest`.
+result<proto::Request> fire_by_hand(const table_view& view,
+                                    const proto::Request& asked, int64_t now) {
+  auto& x = asked.fire();
+  auto row = get_trigger(view, x.name());
+  if (!row)
+    return no_such_definition(view, x.name(), true);
+  auto trigger = trigger_in(*row);
+  flow_reader flows{view};
+  auto run = make_firing(trigger, now, std::ref(flows));
+  if (!run)
+    return run.error();
+  run.value().set_idempotency_key(fired_by_hand(x.name())
+                                  + x.idempotency_key());
+  mark_author(view, *row);
+  return submit_by_hand(asked, author_of(*row), authors_of(view, trigger),
+                        std::move(run.value()));
+}
+
 /// Adds the last run of a trigger, what is wrong with it, and when nodes start
 /// it next.
 /// @param node Name of this node.
@@ -55,6 +75,7 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
                  const std::vector<known_worker>& workers,
                  const std::string& node, int64_t now,
                  proto::TriggersReply::Item& x) {
+  mark_author(view, *x.mutable_definition());
   auto trigger = trigger_in(x.definition());
   if (auto last
       = get_last_run(view, definition_kind::trigger, trigger.name())) {
@@ -73,6 +94,11 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
       x.clear_next_ms();
     return;
   }
+  // Nodes do not get the flows of members, and can only report them missing.
+  if (auto okay
+      = check_flow_owners(x.definition().owner(), authors_of(view, trigger));
+      !okay)
+    x.set_trouble("cannot start: " + okay.error().message);
   if (x.trouble().empty() && service_of(trigger).empty()
       && workers_for(trigger, workers).empty())
     x.set_trouble("has no node to run on: no worker has the required labels");
@@ -135,7 +161,7 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
   if (x.has_mirror() && options.place)
     return on_mirror(x.mirror());
   if (x.has_fire())
-    return fire(x.fire(), x.by());
+    return fire(x);
   if (x.has_firings())
     return firings(x.firings());
   return refusal(ec::protocol_violation,
@@ -271,32 +297,16 @@ trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
 // -- runs ---------------------------------------------------------------------
 
 caf::result<proto::Reply>
-trigger_scheduler_state::fire(const proto::FireRequest& x,
-                              const std::string& by) {
-  if (planner.is_awaited_by_nodes(std::string{fired_prefix} + x.name()))
-    return fire_at_nodes(x);
-  result<proto::TaskSpec> spec = error{ec::not_found, ""};
+trigger_scheduler_state::fire(const proto::Request& x) {
+  if (planner.is_awaited_by_nodes(std::string{fired_prefix} + x.fire().name()))
+    return fire_at_nodes(x.fire());
+  result<proto::Request> submit = error{ec::not_found, ""};
   auto read = store->read([&](const table_view& view, uint64_t) {
-    auto row = get_trigger(view, x.name());
-    if (!row) {
-      spec = no_such_definition(view, x.name(), true);
-      return;
-    }
-    auto trigger = trigger_in(*row);
-    flow_collector flows{view};
-    flows.add(trigger.flow());
-    spec = make_firing(trigger, now(), [&](const std::string& flow) {
-      return flows.find(flow);
-    });
+    submit = fire_by_hand(view, x, now());
   });
-  if (!read || !spec)
-    return refusal(read ? spec.error() : read.error());
-  spec.value().set_idempotency_key(fired_by_hand(x.name())
-                                   + x.idempotency_key());
-  proto::Request request;
-  request.set_by(by);
-  request.mutable_submit()->add_specs(spec.value().SerializeAsString());
-  return self->delegate(front, std::move(request));
+  if (!read || !submit)
+    return refusal(read ? submit.error() : read.error());
+  return self->delegate(front, std::move(submit.value()));
 }
 
 caf::result<proto::Reply>

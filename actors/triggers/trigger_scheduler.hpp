@@ -136,8 +136,7 @@ struct trigger_scheduler_state {
 
   proto::Reply list(const proto::TriggersRequest& x) const;
 
-  caf::result<proto::Reply> fire(const proto::FireRequest& x,
-                                 const std::string& by);
+  caf::result<proto::Reply> fire(const proto::Request& x);
 
   /// Tells nodes to start a trigger by themselves.
   caf::result<proto::Reply> fire_at_nodes(const proto::FireRequest& x);

@@ -240,6 +240,7 @@ std::string render_flow(const proto::DefinitionRow& x, unix_ms now) {
   auto out = printable(flow.name()) + "  revision "
              + std::to_string(x.revision()) + ", changed "
              + render_age(x.changed_ms(), now) + " ago"
+             + (x.owner().empty() ? "" : ", owner " + printable(x.owner()))
              + parameters_text(flow.parameters()) + "\n\n";
   auto plan = order_jobs(flow);
   if (!plan)

@@ -144,7 +144,7 @@ std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now) {
          + line("when   ", schedule_text(rules))
          + line("next   ", next_text(x, now)) + line("trouble", x.trouble())
          + line("if     ", with_commas(rules.when()))
-         + line("starts ", action_text(trigger))
+         + line("starts ", action_text(trigger)) + line("owner  ", row.owner())
          + line("source ", trigger.source())
          + line("node   ", trigger.task().node())
          + line("where  ", rules.where())

@@ -7,6 +7,7 @@
 #include "runtime/event/event_data.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/definition_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -31,6 +32,12 @@ std::optional<proto::DefinitionRow> get_row(const table_view& view,
     return std::nullopt;
   return get_definition(view, static_cast<definition_kind>(key.front()),
                         key.substr(1));
+}
+
+/// Nodes run everything as `worker.user`, so they must not get members' code.
+bool is_for_members_only(const table_view& view,
+                         const proto::DefinitionRow& x) {
+  return x.has_flow() && get_person(view, x.owner()).is_member();
 }
 
 bool has_same_work(const proto::DefinitionRow& x,
@@ -122,6 +129,8 @@ void add_page(const table_view& view, const std::string& after,
   out.set_after(after);
   batch_room room{limit};
   for_each_definition_behind(view, after, [&](auto& row) {
+    if (is_for_members_only(view, row))
+      return true;
     if (!room.take(row.ByteSizeLong())) {
       out.set_next(definition_key(*out.definitions().rbegin()));
       return false;
@@ -139,7 +148,7 @@ bool add_changes(const table_view& view, const std::set<std::string>& keys,
     auto row = get_row(view, key);
     if (!room.take(row ? row->ByteSizeLong() : key.size()))
       return false;
-    if (row)
+    if (row && !is_for_members_only(view, *row))
       *all.add_definitions() = std::move(*row);
     else
       all.add_gone(key);

@@ -3,10 +3,12 @@
 
 #include "planning/triggers/due_run.hpp"
 
-#include "planning/definition_owners.hpp"
+#include "planning/run_owners.hpp"
+#include "runtime/access/people.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/definition_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -78,7 +80,10 @@ result<> make_run(const proto::Trigger& x, flow_reader& flows,
   auto& run = *spec.value().mutable_flow();
   if (auto row = get_trigger(flows.view(), x.name()))
     out.owner = row->owner();
-  if (auto okay = check_flow_owners(flows.view(), out.owner, run); !okay)
+  if (auto okay
+      = check_flow_owners(out.owner, authors_of(flows.view(), x),
+                          runs_apart(get_person(flows.view(), out.owner)));
+      !okay)
     return okay;
   run.set_trigger(x.name());
   run.set_overlap(x.schedule().overlap());

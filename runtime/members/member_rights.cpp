@@ -315,6 +315,12 @@ named_objects code_targets_of(const proto::Request& x) {
 result<> check_task_access(const proto::PersonRow& caller,
                            named_objects::need need, const proto::Task& x,
                            const proto::PersonRow& owner) {
+  auto is_start_by_caller = [&](auto& y) {
+    return y.kind() == proto::TaskAction::STARTED && y.by() == caller.name();
+  };
+  if (need == named_objects::to_stop
+      && std::ranges::any_of(x.actions(), is_start_by_caller))
+    return ok();
   auto& run_as = x.spec().run_as();
   return check_access(caller, need,
                       {"task " + x.id(), x.owner(), x.product(),

@@ -20,7 +20,7 @@ struct named_objects {
   enum need {
     /// The tasks must be in a product of the member.
     to_read,
-    /// The tasks must be the member's own.
+    /// The tasks must be the member's own, or runs that the member has started.
     to_stop,
     /// As `to_stop`, and the member must still have the tasks' product and
     /// account.

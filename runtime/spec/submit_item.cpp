@@ -42,8 +42,10 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
     *out.add_dependencies() = std::move(dependency);
   if (x.has_keep())
     out.set_keep_ms(to_milliseconds(x.keep()).count());
-  if (x.has_flow())
+  if (x.has_flow()) {
     out.set_jobs(static_cast<uint32_t>(x.flow().flow().jobs_size()));
+    out.set_started_by(x.flow().started_by());
+  }
   if (x.has_split()) {
     out.set_pieces(count_pieces(x.split()));
     out.set_may_fail(count_may_fail(x.split()));

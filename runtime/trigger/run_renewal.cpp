@@ -188,6 +188,13 @@ private:
 
 } // namespace
 
+definition_list definitions_in(const proto::Reply& x) {
+  definition_list out;
+  for (auto& item : x.flows().flows())
+    *out.Add() = item.definition();
+  return out;
+}
+
 uint64_t digest_of(const proto::FlowRun& x) {
   return digest_with_nested(x.flow(), finder_of(x));
 }

@@ -18,6 +18,9 @@ namespace coppice {
 using definition_list
   = google::protobuf::RepeatedPtrField<proto::DefinitionRow>;
 
+/// Returns the definitions in a `FlowsReply`.
+definition_list definitions_in(const proto::Reply& x);
+
 /// Returns a hash of the flows in a run. The order of jobs does not count.
 uint64_t digest_of(const proto::FlowRun& x);
 

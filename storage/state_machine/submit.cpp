@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/duration.hpp"
@@ -147,6 +148,8 @@ private:
       ctx_.effects.format = get_format(view);
     row.set_is_indexed(*ctx_.effects.format >= index_format);
     row.set_notify(item.notify() && row.is_indexed());
+    if (!item.started_by().empty())
+      record_starter(item, row);
     index_names(ctx_, id, row, item.spec(), 1);
     touch(ctx_, row);
     row.set_submitted_ms(row.changed_ms());
@@ -154,6 +157,15 @@ private:
     if (!item.idempotency_key().empty())
       put_key(view, product, item.idempotency_key(), id);
     begin(item, id, row, out);
+  }
+
+  void record_starter(const item_type& item, proto::TaskRow& row) const {
+    if (get_format(ctx_.view) < lasting_changes_format)
+      return;
+    auto& action = *row.add_actions();
+    action.set_kind(proto::TaskAction::STARTED);
+    action.set_by(std::string{utf8_prefix(item.started_by(), max_owner_bytes)});
+    action.set_at_ms(ctx_.date_ms);
   }
 
   /// Gives a job of a run its turn.

@@ -38,7 +38,9 @@ void declare_apply(po::options_description& x) {
             "uploaded for the comparison")(
     "prune", "remove the definitions that you applied from these files "
              "earlier, and that are missing from them")(
-    "strict", "treat warnings as errors: apply nothing if there is one");
+    "strict", "treat warnings as errors: apply nothing if there is one")(
+    "take-over", "also apply unchanged definitions, so that you become their "
+                 "owner and they run with your rights");
 }
 
 /// The definitions read from all files, and the options of `coppice apply`.
@@ -49,6 +51,7 @@ struct apply_input {
   bool is_strict = false;
   bool is_diff = false;
   bool prunes = false;
+  bool takes_over = false;
   definition_origins origins;
   /// The file that defines each flow, and each trigger or calendar, by name.
   std::map<std::string, std::string> flow_files;
@@ -202,10 +205,11 @@ bool fetch_known_definitions(context& ctx, const proto::DefinitionCommand& x,
 
 /// Moves the definitions in *from* that differ from the known ones to *to*, and
 /// describes each change.
+/// @param takes_over Moves the others, too.
 template <class T>
 void take_changes(google::protobuf::RepeatedPtrField<T>& from,
                   const std::map<std::string, T>& known,
-                  google::protobuf::RepeatedPtrField<T>& to,
+                  google::protobuf::RepeatedPtrField<T>& to, bool takes_over,
                   std::string& summary) {
   using google::protobuf::util::MessageDifferencer;
   for (auto& x : from) {
@@ -213,14 +217,14 @@ void take_changes(google::protobuf::RepeatedPtrField<T>& from,
     auto is_new = old == known.end();
     auto same = !is_new && MessageDifferencer::Equals(old->second, x);
     summary += printable(x.name())
-               + (same     ? std::string{" is unchanged"}
+               + (same ? std::string{takes_over ? " is yours" : " is unchanged"}
                   : is_new ? " is new" + job_count_suffix(x)
                            : " is changed" + job_count_suffix(x))
                + "\n";
     if (!same && !is_new)
       for (auto& line : describe_changes(old->second, x))
         summary += "  " + printable(line) + "\n";
-    if (!same)
+    if (!same || takes_over)
       to.Add(std::move(x));
   }
 }
@@ -324,11 +328,12 @@ exit_code apply_all(context& ctx, apply_input order) {
   request.mutable_change_flows()->set_strict(order.is_strict);
   auto& change = *request.mutable_change_flows()->mutable_change();
   std::string summary;
-  take_changes(*all.mutable_put(), known.flows, *change.mutable_put(), summary);
+  take_changes(*all.mutable_put(), known.flows, *change.mutable_put(),
+               order.takes_over, summary);
   take_changes(*all.mutable_put_triggers(), known.triggers,
-               *change.mutable_put_triggers(), summary);
+               *change.mutable_put_triggers(), order.takes_over, summary);
   take_changes(*all.mutable_put_calendars(), known.calendars,
-               *change.mutable_put_calendars(), summary);
+               *change.mutable_put_calendars(), order.takes_over, summary);
   auto is_unchanged = change.ByteSizeLong() == 0;
   if (code = add_leftovers(ctx, order, change, summary);
       code != exit_code::success)
@@ -412,6 +417,10 @@ result<action> prepare_apply(const arguments& args) {
   if (order.is_diff && args.has("check"))
     return usage_error(
       "--diff needs a cluster, so it does not work with --check");
+  order.takes_over = args.has("take-over");
+  if (order.takes_over && args.has("check"))
+    return usage_error(
+      "--take-over needs a cluster, so it does not work with --check");
   order.prunes = args.has("prune");
   if (order.prunes && args.has("check"))
     return usage_error(

@@ -1,0 +1,155 @@
+#!/usr/bin/env python3
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+
+"""One person's accident or mistake costs only that person.
+
+BINARY is the program coppice. It needs root, because members' commands run under separate uids.
+"""
+
+import concurrent.futures
+import json
+import os
+import pathlib
+import shutil
+import subprocess
+import sys
+import tempfile
+
+from clocked_cluster import SKIPPED, eventually
+from members_trial import Lab
+from secure_cluster import enter_namespace
+
+PEOPLE = {"ann": ["member", "--product=one"], "bo": ["member", "--product=one"], "cy": ["member", "--product=two"],
+          "olga": ["operator"], "otto": ["operator"], "ada": ["admin"], "vic": ["viewer"]}
+MEMBERS = ["ann", "bo", "cy"]
+NOBODY = "65534"
+FLOW = """name = "one/{0}"
+[parameters]
+word = "default"
+[jobs.show]
+attempts = 1
+command = ["sh", "-c", "id -u; test $0 != fail", "{{{{word}}}}"]
+[trigger."one/{0}-nightly"]
+cron = "0 3 * * *"
+flow = "one/{0}"
+with = {{ word = "day-{{{{date}}}}" }}
+"""
+
+
+def expected_owner(author, starter, way):
+    """Returns whose rights the run has, or None if the request is refused."""
+    if starter in ("vic", "cy"):
+        return None
+    if way in ("retry", "latest"):
+        may_retry = starter in (author, "ada") or (starter not in MEMBERS and (way, author) != ("latest", "ann"))
+        return author if may_retry else None
+    if author != "ann":
+        return starter
+    return None if way == "parameters" and starter not in ("ann", "ada") else "ann"
+
+
+def start_in_one_way(x, author, starter, way):
+    """Returns the id of the run, or None if the request is refused."""
+    flow, day = f"one/{author}", f"2026-01-{list(PEOPLE).index(starter) + 10}"
+    if way in ("retry", "latest"):
+        run = x.run("flow", "start", flow, "-p", "word=fail", "--wait", client=author).stdout.split()[0]
+        done = x.run("retry", run, *(["--latest"] if way == "latest" else []), client=starter)
+    else:
+        done = x.run(*{"fire": ["trigger", "fire", f"{flow}-nightly"], "start": ["flow", "start", flow],
+                       "parameters": ["flow", "start", flow, "-p", "word=other"],
+                       "backfill": ["flow", "backfill", flow, "--from", day, "--to", day]}[way], client=starter)
+        run = done.stdout.strip()
+    assert done.returncode in (0, 4), done
+    if way == "backfill" and done.returncode == 0:
+        runs = (x.task(json.loads(y)["id"]) for y in x.ask("tasks", f"--name={author}", "--json").splitlines())
+        run = next(y["id"] for y in runs if y["spec"]["flow"]["parameters"]["word"] == f"day-{day}")
+    return run if done.returncode == 0 else None
+
+
+def check_rights_of_runs(x):
+    """Each way to start a definition, with each role of its author and of its starter."""
+    uids = {who: x.shell(who, "id -u").strip() if who in MEMBERS else NOBODY for who in PEOPLE}
+    assert len(set(uids.values())) == len(MEMBERS) + 1, uids
+
+    def check(author, starter, way):
+        owner, run = expected_owner(author, starter, way), start_in_one_way(x, author, starter, way)
+        assert bool(owner) == bool(run), (author, starter, way, run)
+        if run:
+            x.run("watch", run)
+            assert (x.task(run)["owner"], x.ask("logs", f"{run}/show").strip()) == (owner, uids[owner]), (
+                author, starter, way)
+
+    authors = "ann", "olga", "ada"
+    for author in authors:
+        x.ask("apply", "-", text=FLOW.format(author), client=author)
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        for done in [pool.submit(check, author, starter, way) for author in authors
+                     for starter in {author, "bo", "cy", "otto", "ada", "vic"}
+                     for way in ("fire", "start", "parameters", "backfill", "retry", "latest")]:
+            done.result()
+    assert "owner ann" in x.ask("flow", "show", "one/ann") and " ann\n" in x.ask("trigger", "show", "one/ann-nightly")
+
+
+def check_flows_of_members(x):
+    """A member's flow never becomes part of somebody else's work, unless that person takes it over."""
+    inner = 'name = "one/inner"\n[jobs.a]\nattempts = 1\ncommand = "sh -c \'id -u; false\'"\n'
+    outer = 'name = "one/outer"\n[jobs.a]\nattempts = 1\nflow = "one/inner"\n'
+    trigger = '[trigger."one/user"]\non = "never"\nflow = "one/inner"\n'
+    x.ask("apply", "-", text=inner, client="ann")
+    for who in "bo", "olga", "ada":
+        for text in outer, trigger:
+            x.refuses("belongs to the member ann", "apply", "-", text=text, client=who)
+    x.ask("apply", "--take-over", "-", text=inner, client="olga")
+    x.ask("apply", "-", text=outer, client="olga")
+    run = x.run("flow", "start", "one/outer", "--wait", client="olga").stdout.split()[0]
+    x.ask("flow", "remove", "one/inner", client="olga")
+    x.ask("apply", "-", text=inner, client="ann")
+    x.refuses("belongs to the member ann", "flow", "start", "one/outer", client="ada")
+    x.refuses("belongs to the member ann", "retry", "--latest", run, client="ada")
+    x.ask("apply", "-", text='name = "one/slow"\n[jobs.a]\ncommand = "sleep 600"\n', client="ann")
+    own, of_ann = (x.ask("flow", "start", "one/slow", client=who).strip() for who in ("bo", "ann"))
+    assert "by bo" in x.ask("task", own)
+    x.forbids("bo", "cancel", of_ann)
+    x.ask("cancel", own, client="bo")
+    x.ask("cancel", of_ann, client="ann")
+
+
+CHECKS = [
+    check_rights_of_runs,
+    check_flows_of_members,
+]
+
+
+def main():
+    if os.geteuid() == 0 and "COPPICE_OWN_MOUNTS" not in os.environ:
+        environment = {**os.environ, "COPPICE_OWN_MOUNTS": "1"}
+        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], environment)
+    if os.geteuid() != 0 or not enter_namespace():
+        print("SKIPPED: it needs root and a network namespace")
+        return SKIPPED
+    with tempfile.TemporaryDirectory(prefix="coppice-neighbours-") as name:
+        folder = pathlib.Path(name)
+        folder.chmod(0o755)
+        binary = shutil.copy(sys.argv[1], folder / "coppice")  # Where all users can run it.
+        disk = folder / "disk"
+        disk.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=300m,mode=755", "none", disk], check=True)
+        os.environ.update(PATH=f"{folder}:/usr/bin:/bin")
+        try:
+            with Lab(binary, disk / "cluster", 7400, "a", node_roles="manager,worker,gateway", worker_user="nobody",
+                     worker_slots=8, http_dashboard="none", storage_reserve="80MiB") as x:
+                x.found()
+                for who, rest in PEOPLE.items():
+                    x.ask("tls", "join", x.first.address, x.invite("client", who, *rest), client=who)
+                for check in CHECKS:
+                    if os.environ.get("ONLY", "") in check.__name__:
+                        print(check.__doc__, flush=True)
+                        check(x)
+        finally:
+            subprocess.run(["umount", "--lazy", disk], check=True)
+    return 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
