@@ -23,7 +23,7 @@ std::set<std::string> replaced_names(const proto::DefinitionCommand& x) {
   for (auto& y : x.put_triggers())
     out.insert(y.name());
   for (auto& y : x.put_calendars())
-    out.insert(y.name());
+    out.insert(full_name(y));
   for (auto* names : {&x.remove(), &x.remove_triggers(), &x.remove_calendars()})
     out.insert(names->begin(), names->end());
   return out;

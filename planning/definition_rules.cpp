@@ -3,6 +3,7 @@
 
 #include "planning/definition_rules.hpp"
 
+#include "planning/calendar_scope.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/event/failed_events.hpp"
 #include "runtime/flow/flow_plan.hpp"
@@ -150,16 +151,20 @@ private:
     check_run_size(x.name(), x.task().ByteSizeLong());
   }
 
+  bool is_removed(const proto::Calendar& x) const {
+    return contains(change_.remove_calendars(), full_name(x));
+  }
+
   result<> check_schedule(const proto::Trigger& x) const {
-    std::map<std::string, std::optional<proto::DefinitionRow>> known;
+    std::map<std::string, std::optional<proto::Calendar>> known;
     auto find = [&](const std::string& name) -> const proto::Calendar* {
       for (auto& own : change_.put_calendars())
-        if (own.name() == name)
+        if (own.name() == name
+            && (own.product().empty()
+                || own.product() == product_of_flow(x.name())))
           return &own;
-      auto& row = known[name];
-      if (!contains(change_.remove_calendars(), name))
-        row = get_definition(view_, definition_kind::calendar, name);
-      return row ? &row->calendar() : nullptr;
+      auto& stored = known[name] = find_calendar(view_, x, name);
+      return stored && !is_removed(*stored) ? &*stored : nullptr;
     };
     auto times = schedule::make(x.schedule(), find);
     return times ? times.value().check_use() : times.error();
@@ -259,7 +264,8 @@ private:
         refuse(ec::conflict, "the trigger " + in_quotes(x.name())
                                + " starts the flow " + in_quotes(x.flow()));
       for (auto& name : x.schedule().except())
-        if (contains(change_.remove_calendars(), name))
+        if (auto used = find_calendar(view_, x, name);
+            used && is_removed(*used))
           refuse(ec::conflict, "the trigger " + in_quotes(x.name())
                                  + " needs the calendar " + in_quotes(name));
       return okay_.has_value();

@@ -71,6 +71,10 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {lasting_changes_format, "calendars of products"},
+   .in_change = [](auto& x) {
+     return any_of(x.put_calendars(), [](auto& y) { return !y.product().empty(); });
+   }},
   {.need = {dependencies_format, "--after, --paused or --keep-going"},
    .in_task = [](auto& x) {
      return count_dependencies(x) > 0 || x.paused() || x.split().keep_going();

@@ -5,6 +5,7 @@
 
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
+#include "planning/calendar_scope.hpp"
 #include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
 #include "planning/format_needs.hpp"
@@ -147,9 +148,8 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
     return change(x);
   if (x.has_triggers()) {
     if (planner.is_loaded())
-      return list(x.triggers());
-    lists.emplace_back(x.triggers(),
-                       self->make_response_promise<proto::Reply>());
+      return list(x);
+    lists.emplace_back(x, self->make_response_promise<proto::Reply>());
     return lists.back().second;
   }
   if (x.has_emit())
@@ -171,7 +171,7 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
 // -- definitions --------------------------------------------------------------
 
 caf::result<proto::Reply>
-trigger_scheduler_state::change(const proto::Request& asked) {
+trigger_scheduler_state::change(proto::Request asked) {
   auto& request = asked.change_flows();
   auto& x = request.change();
   auto okay = expect_format(*store, format_needed_by(x).format);
@@ -180,7 +180,8 @@ trigger_scheduler_state::change(const proto::Request& asked) {
   result<std::vector<std::string>> replaced = std::vector<std::string>{};
   if (okay) {
     auto read = store->read([&](const table_view& view, uint64_t) {
-      replaced = check_owners(view, asked);
+      okay = scope_calendars(view, asked);
+      replaced = okay ? check_owners(view, asked) : okay.error();
       okay = replaced ? check_change(view, x, options.max_payload_bytes)
                       : replaced.error();
       for (auto& text : circles_after(view, x).warnings())
@@ -243,26 +244,26 @@ void trigger_scheduler_state::on_changed(const proto::DefinitionCommand& x) {
   on_review(); // Nodes may be waiting for it.
 }
 
-proto::Reply
-trigger_scheduler_state::list(const proto::TriggersRequest& x) const {
+proto::Reply trigger_scheduler_state::list(const proto::Request& asked) const {
+  auto& x = asked.triggers();
   return read_tables(
     *store, [&](const table_view& view, proto::Reply& reply) -> result<> {
       auto& out = *reply.mutable_triggers();
       auto& all = planner.triggers();
       auto workers = workers_in(get_list_rows(view), get_time(view).date_ms);
-      auto add_calendar = [&](const std::string& calendar) {
-        if (auto row
-            = get_definition(view, definition_kind::calendar, calendar))
-          *out.add_calendars() = row->calendar();
+      auto add_calendar = [&](const std::optional<proto::Calendar>& found) {
+        if (found)
+          *out.add_calendars() = *found;
       };
       for (auto& wanted : x.names())
         if (auto row = get_trigger(view, wanted)) {
           auto trigger = trigger_in(*row);
           for (auto& calendar : trigger.schedule().except())
-            add_calendar(calendar);
+            if (!x.is_for_change())
+              add_calendar(find_calendar(view, trigger, calendar));
           describe(std::move(*row), all.find(wanted), out);
         } else {
-          add_calendar(wanted);
+          add_calendar(find_calendar(view, asked, wanted));
         }
       if (!x.names().empty()) {
         for (auto& found : *out.mutable_triggers())

@@ -129,12 +129,12 @@ struct trigger_scheduler_state {
   /// Ends this actor, whose planner may have skipped what it could not read.
   void fail(const error& why);
 
-  caf::result<proto::Reply> change(const proto::Request& asked);
+  caf::result<proto::Reply> change(proto::Request asked);
 
   /// Reads again what a change affects.
   void on_changed(const proto::DefinitionCommand& x);
 
-  proto::Reply list(const proto::TriggersRequest& x) const;
+  proto::Reply list(const proto::Request& asked) const;
 
   caf::result<proto::Reply> fire(const proto::Request& x);
 
@@ -248,8 +248,8 @@ struct trigger_scheduler_state {
   trigger_planner planner;
 
   /// Requests that wait until all triggers are read.
-  std::vector<std::pair<proto::TriggersRequest,
-                        caf::typed_response_promise<proto::Reply>>>
+  std::vector<
+    std::pair<proto::Request, caf::typed_response_promise<proto::Reply>>>
     lists;
 
   /// Last reason why each trigger could not start.

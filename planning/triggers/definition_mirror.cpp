@@ -109,7 +109,7 @@ std::vector<std::string> changed_keys(const proto::DefinitionCommand& x) {
   for (auto& trigger : x.put_triggers())
     out.push_back(key_in(kind::trigger, trigger.name()));
   for (auto& calendar : x.put_calendars())
-    out.push_back(key_in(kind::calendar, calendar.name()));
+    out.push_back(key_in(kind::calendar, full_name(calendar)));
   for (auto& name : x.remove())
     out.push_back(key_in(kind::flow, name));
   for (auto& name : x.remove_triggers())

@@ -3,6 +3,7 @@
 
 #include "planning/triggers/trigger_planner.hpp"
 
+#include "planning/calendar_scope.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -40,12 +41,11 @@ result<schedule> schedule_of(const table_view& view, const proto::Trigger& x,
                              const std::string& node) {
   if (auto okay = expect_zones(x.schedule(), "node " + node); !okay)
     return okay.error();
-  std::map<std::string, std::optional<proto::DefinitionRow>> known;
+  std::map<std::string, std::optional<proto::Calendar>> known;
   return schedule::make(
     x.schedule(), [&](const std::string& name) -> const proto::Calendar* {
-      auto& row = known[name];
-      row = get_definition(view, definition_kind::calendar, name);
-      return row ? &row->calendar() : nullptr;
+      auto& found = known[name] = find_calendar(view, x, name);
+      return found ? &*found : nullptr;
     });
 }
 

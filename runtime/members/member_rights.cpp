@@ -215,6 +215,9 @@ private:
           check_flow(job.flow());
       }
     }
+    for (auto& calendar : x.put_calendars())
+      if (!calendar.product().empty())
+        keep_first_error(check_own_product(member_, calendar.product()));
     for (auto& trigger : x.put_triggers()) {
       check_flow(trigger.name());
       refuse_if(is_for_nodes(trigger), "start triggers on nodes");

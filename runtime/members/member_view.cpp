@@ -86,8 +86,12 @@ void censor_definitions(const proto::PersonRow& member, proto::Reply& x) {
   };
   if (x.has_flows())
     keep_only(*x.mutable_flows()->mutable_flows(), is_own);
-  if (x.has_triggers())
+  if (x.has_triggers()) {
     keep_only(*x.mutable_triggers()->mutable_triggers(), is_own);
+    keep_only(*x.mutable_triggers()->mutable_calendars(), [&](auto& y) {
+      return y.product().empty() || has_product(member, y.product());
+    });
+  }
   if (!x.has_services())
     return;
   for (auto& row : *x.mutable_services()->mutable_services())

@@ -4,6 +4,7 @@
 #include "runtime/trigger/schedule.hpp"
 
 #include "runtime/event/event_data.hpp"
+#include "runtime/spec/spec_check.hpp"
 #include "runtime/text/date_time.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/name_rule.hpp"
@@ -176,6 +177,8 @@ result<> check_calendar(const proto::Calendar& x) {
       in_quotes(x.name())
         + " is not a valid calendar name; use 1 to 64 letters, digits, "
           ". _ and -"};
+  if (auto okay = check_product_name(x.product()); !okay)
+    return okay;
   for (auto& text : x.dates())
     if (auto day = read_day(text); !day)
       return error{ec::invalid_argument,

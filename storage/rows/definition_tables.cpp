@@ -66,7 +66,7 @@ std::string definition_key(const proto::DefinitionRow& x) {
   if (x.has_trigger())
     return key_of(definition_kind::trigger, x.trigger().name());
   if (x.has_calendar())
-    return key_of(definition_kind::calendar, x.calendar().name());
+    return key_of(definition_kind::calendar, full_name(x.calendar()));
   return key_of(definition_kind::flow, x.flow().name());
 }
 

@@ -20,7 +20,12 @@ namespace coppice {
 /// First byte of a key in the table `definition`.
 enum class definition_kind : uint8_t { flow = 1, trigger = 2, calendar = 3 };
 
-/// @param name PRODUCT/NAME, or just the name of a calendar.
+/// Returns PRODUCT/NAME, or just the name of a global calendar.
+inline std::string full_name(const proto::Calendar& x) {
+  return x.product().empty() ? x.name() : x.product() + '/' + x.name();
+}
+
+/// @param name PRODUCT/NAME, or just the name of a global calendar.
 std::optional<proto::DefinitionRow> get_definition(const table_view& view,
                                                    definition_kind what,
                                                    std::string_view name);

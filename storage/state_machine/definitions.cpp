@@ -32,7 +32,7 @@ public:
     for (auto& x : command.put_triggers())
       check_name(x.name());
     for (auto& x : command.put_calendars())
-      check_name(x.name());
+      check_name(full_name(x));
     check_known(command.remove(), definition_kind::flow, "flow");
     check_known(command.remove_triggers(), definition_kind::trigger, "trigger");
     check_known(command.remove_calendars(), definition_kind::calendar,
@@ -137,7 +137,7 @@ void put(context ctx, const proto::Trigger& x) {
 }
 
 void put(context ctx, const proto::Calendar& x) {
-  auto row = changed_row(ctx, definition_kind::calendar, x.name());
+  auto row = changed_row(ctx, definition_kind::calendar, full_name(x));
   *row.mutable_calendar() = x;
   put_definition(ctx.view, row);
 }

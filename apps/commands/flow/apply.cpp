@@ -189,6 +189,7 @@ bool fetch_known_definitions(context& ctx, const proto::DefinitionCommand& x,
   if (x.put_triggers_size() + x.put_calendars_size() == 0)
     return true;
   proto::Request request;
+  request.mutable_triggers()->set_is_for_change(true);
   for (auto& y : x.put_triggers())
     request.mutable_triggers()->add_names(y.name());
   for (auto& y : x.put_calendars())
