@@ -27,6 +27,25 @@ std::string joined(const std::vector<std::string>& xs, const char* between) {
   return result;
 }
 
+/// Adds its job to the failure of a piece, and the nodes among *able* on which
+/// the job may be working: all once a piece has succeeded, and before that
+/// those that run one.
+void add_witnesses(const table_view& view, const proto::TaskRow& piece,
+                   const std::set<std::string>& able, quarantine::failure& x) {
+  auto whole = get_parent(view, x.task, piece);
+  if (!whole)
+    return;
+  x.job = job_of(x.task, piece);
+  auto pieces = parts_of(*x.job, *whole);
+  auto runs_piece = [&](const std::string& name) {
+    auto node = find_node(view, name);
+    return node && has_live(view, node->number, pieces.first, pieces.last());
+  };
+  for (auto& node : able)
+    if (whole->job().succeeded() > 0 || runs_piece(node))
+      x.witnesses.push_back(node);
+}
+
 } // namespace
 
 // -- evidence from attempts ---------------------------------------------------
@@ -49,20 +68,22 @@ void job_scheduler_state::on_end(const attempt_end& x) {
     case node_evidence::bad:
       break;
   }
+  quarantine::failure failure{x.node, x.task, x.ran_for, x.why};
   auto able = store->read([&](const table_view& view, uint64_t) {
     auto row = get_task(view, x.task).value_or(proto::TaskRow{});
     if (row.has_node_rule())
       schedule_review();
-    return able_nodes(row.has_node_rule() ? row.node_rule().usual_class()
-                                          : row.task_class())
-      .size();
+    auto nodes = able_nodes(row.has_node_rule() ? row.node_rule().usual_class()
+                                                : row.task_class());
+    if (is_piece(row))
+      add_witnesses(view, row, nodes, failure);
+    return nodes.size();
   });
   if (!able)
     return;
   auto was_on_trial
     = bad_nodes.judge(x.node, now) == quarantine::standing::on_trial;
-  auto fresh
-    = bad_nodes.failed({x.node, x.task, x.ran_for, x.why}, able.value(), now);
+  auto fresh = bad_nodes.failed(failure, able.value(), now);
   auto failed_trial
     = was_on_trial
       && bad_nodes.judge(x.node, now) == quarantine::standing::closed;

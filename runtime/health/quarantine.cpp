@@ -6,6 +6,7 @@
 #include "runtime/text/duration.hpp"
 
 #include <algorithm>
+#include <iterator>
 
 namespace coppice {
 
@@ -22,7 +23,7 @@ bool quarantine::failed(const failure& x, size_t workers, time_point now) {
   auto is_trial = i != records_.end() && i->second.trial == x.task;
   if (is_trial)
     i->second.trial.reset();
-  if (x.ran_for > limits_.fast || bad_tasks_.contains(x.task))
+  if (x.ran_for > limits_.fast || bad_tasks_.contains(x.task) || blame_job(x))
     return false;
   if (is_trial) {
     i->second.evidence.back().why = x.why;
@@ -41,6 +42,7 @@ bool quarantine::failed(const failure& x, size_t workers, time_point now) {
 }
 
 bool quarantine::succeeded(const std::string& node) {
+  failed_jobs_.erase(node);
   return release(node);
 }
 
@@ -142,8 +144,32 @@ bool quarantine::add_evidence(const failure& x) {
     tasks_.erase(evidence.front().task);
     evidence.erase(evidence.begin());
   }
-  evidence.push_back(x);
+  evidence.push_back({x.node, x.task, x.ran_for, x.why, x.job});
   tasks_.emplace(x.task, x.node);
+  return true;
+}
+
+bool quarantine::blame_job(const failure& x) {
+  constexpr size_t max_failed_jobs = 100;
+  if (!x.job)
+    return false;
+  auto& jobs = failed_jobs_[x.node];
+  if (jobs.size() >= max_failed_jobs)
+    jobs.erase(jobs.begin());
+  jobs.insert(*x.job);
+  auto has_failed_on = [&](const std::string& node) {
+    auto i = failed_jobs_.find(node);
+    return i != failed_jobs_.end() && i->second.contains(*x.job);
+  };
+  if (!std::ranges::all_of(x.witnesses, has_failed_on))
+    return false;
+  std::vector<failure> of_job;
+  for (auto& [node, known] : records_)
+    std::ranges::copy_if(known.evidence, std::back_inserter(of_job),
+                         [&](auto& y) { return y.job == x.job; });
+  for (auto& y : of_job)
+    if (records_.contains(y.node))
+      drop_evidence(y.node, y.task);
   return true;
 }
 

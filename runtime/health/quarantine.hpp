@@ -11,6 +11,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <unordered_map>
 #include <unordered_set>
@@ -44,6 +45,9 @@ struct quarantine_limits {
 /// node is no evidence against either, and releases a node that was quarantined
 /// because of it, unless a trial has failed there as well. Never more than a
 /// share of the workers are quarantined, and never all of them.
+///
+/// The pieces of a job share their mistakes. So a piece is evidence only while
+/// its job seems to work on a node on which none of its pieces has failed.
 class quarantine {
 public:
   // -- member types -----------------------------------------------------------
@@ -58,6 +62,10 @@ public:
     std::chrono::milliseconds ran_for{0};
     /// Why it failed, as a human-readable clause.
     std::string why;
+    /// For a piece: its distributed job.
+    std::optional<task_id> job{};
+    /// For a piece: the nodes on which its job may be working.
+    std::vector<std::string> witnesses{};
   };
 
   enum class standing : uint8_t {
@@ -137,6 +145,10 @@ private:
   /// Returns whether *x* speaks against its node.
   bool add_evidence(const failure& x);
 
+  /// Records that a piece has failed fast.
+  /// @returns Whether its job is to blame, and no longer counts against nodes.
+  bool blame_job(const failure& x);
+
   void blame_task(const task_id& task);
 
   void drop_evidence(const std::string& node, const task_id& task);
@@ -158,6 +170,10 @@ private:
   /// The latest tasks that have failed fast on two nodes.
   std::unordered_set<task_id> bad_tasks_;
   std::deque<task_id> bad_task_order_;
+
+  /// For each node: the jobs whose pieces have failed fast on it since its last
+  /// success.
+  std::map<std::string, std::set<task_id>> failed_jobs_;
 
   size_t quarantined_ = 0;
 };

@@ -197,6 +197,13 @@ void erase_live(table_view& view, const live_attempt& x) {
   view.erase(table::live, live_key(x));
 }
 
+bool has_live(const table_view& view, uint32_t node, const task_id& first,
+              const task_id& last) {
+  table_cursor cursor{view, table::live};
+  auto row = cursor.seek(live_key({node, first}));
+  return row && row->first <= live_key({node, last});
+}
+
 std::vector<live_attempt> get_live(const table_view& view, uint32_t node) {
   return live_rows(view, to_bytes(node));
 }

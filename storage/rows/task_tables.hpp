@@ -333,6 +333,10 @@ void put_live(table_view& view, const live_attempt& x);
 
 void erase_live(table_view& view, const live_attempt& x);
 
+/// Returns whether one of the tasks *first* to *last* is leased to a node.
+bool has_live(const table_view& view, uint32_t node, const task_id& first,
+              const task_id& last);
+
 /// Returns the attempts leased to a node, ordered by task.
 std::vector<live_attempt> get_live(const table_view& view, uint32_t node);
 

@@ -287,4 +287,24 @@ CAF_TEST(tasks that only one node could run do not quarantine it) {
   CAF_CHECK(!is_quarantined("n4"));
 }
 
+CAF_TEST(pieces that fail on all workers quarantine none) {
+  auto job = once();
+  job.mutable_split()->set_count(30);
+  job.mutable_split()->set_keep_going(true);
+  submit(job);
+  auto fail_on = [&](const worker_ptr& worker) {
+    pull(worker, 1);
+    end_last(worker, proto::FAILED);
+  };
+  for (auto i = 0; i < 4; ++i)
+    fail_on(n1);
+  CAF_CHECK(!is_quarantined());
+  pull(workers[1], 1);
+  for (auto i = 0; i < 3; ++i)
+    fail_on(n1);
+  CAF_CHECK(is_quarantined());
+  end_last(workers[1], proto::FAILED);
+  CAF_CHECK(!is_quarantined() && !is_quarantined("n2"));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -54,6 +54,26 @@ CAF_TEST(one task that fails again and again does not ) {
   CAF_CHECK(judge() == standing::open);
 }
 
+CAF_TEST(pieces count only while their job may be working elsewhere) {
+  uint64_t piece = 1;
+  auto fail_pieces = [&](const char* node, std::vector<std::string> witnesses) {
+    quarantine::failure x{node, {}, 0ms, "why", task_id{1, 1, 1}};
+    x.witnesses = std::move(witnesses);
+    for (auto i = 0; i < 5; ++i) {
+      x.task = {1, 1, ++piece};
+      aut.failed(x, 10, now);
+    }
+    return aut.size();
+  };
+  CAF_CHECK_EQUAL(fail_pieces("n1", {}), 0u);
+  CAF_CHECK_EQUAL(fail_pieces("n1", {"n1"}), 0u);
+  CAF_CHECK_EQUAL(fail_pieces("n1", {"n2", "n3"}), 1u);
+  CAF_CHECK_EQUAL(fail_pieces("n2", {"n3"}), 2u);
+  CAF_CHECK_EQUAL(fail_pieces("n3", {"n1", "n2", "n3"}), 0u);
+  aut.succeeded("n3");
+  CAF_CHECK_EQUAL(fail_pieces("n1", {"n3"}), 1u);
+}
+
 CAF_TEST(what fails late does not count) {
   for (uint64_t task = 1; task < 100; ++task)
     CAF_CHECK(!fail(task, "n1", 5'001ms));
