@@ -176,6 +176,14 @@ format_need format_needed_by(const proto::DefinitionCommand& x) {
   });
 }
 
+format_need format_needed_by(const proto::LimitsChange& x) {
+  if (x.set().has_max_waiting() || x.reset().has_max_waiting())
+    return {lasting_changes_format, "--max-waiting"};
+  if (x.set().has_max_file_bytes() || x.reset().has_max_file_bytes())
+    return {chunks_format, "--max-files"};
+  return {sharing_format, "shares"};
+}
+
 format_need format_needed_by(const proto::ServiceSpec& x) {
   return first_matching_format_need(
     [&](const format_row& row) { return row.in_service && row.in_service(x); });

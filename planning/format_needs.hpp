@@ -23,4 +23,6 @@ format_need format_needed_by(const proto::TaskSpec& x);
 format_need format_needed_by(const proto::DefinitionCommand& x);
 format_need format_needed_by(const proto::ServiceSpec& x);
 
+format_need format_needed_by(const proto::LimitsChange& x);
+
 } // namespace coppice

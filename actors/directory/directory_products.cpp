@@ -6,6 +6,7 @@
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/share/usage.hpp"
@@ -81,8 +82,7 @@ void directory_state::set_limits(const lead_info& to,
                                  const reply_handler& f) {
   for (auto& okay :
        {check_product_name(x.product()), check_limits(x.change().set()),
-        expect_format(*to.store, limits_files(x.change()) ? chunks_format
-                                                          : sharing_format)})
+        expect_format(*to.store, format_needed_by(x.change()).format)})
     if (!okay) {
       auto reply = refusal(okay.error());
       return f(reply);

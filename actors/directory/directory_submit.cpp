@@ -27,6 +27,7 @@ proto::ProductRow to_row(const proto::Product& x) {
   row.set_name(x.name());
   row.set_number(x.number());
   *row.mutable_shards() = x.shards();
+  *row.mutable_limits() = x.limits();
   return row;
 }
 
@@ -78,6 +79,8 @@ struct directory_state::submission {
     route.set_number(x.way->product().number());
     route.set_binding(next.binding);
     route.set_newest_binding(x.way->newest_binding());
+    if (auto& caps = x.way->product().limits(); caps.has_max_waiting())
+      route.set_max_waiting(caps.max_waiting());
     to.visits.emplace(name, next);
     for (auto place : x.open) {
       out.add_specs(request.specs(place));

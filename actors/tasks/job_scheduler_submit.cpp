@@ -55,6 +55,8 @@ void set_route(proto::SubmitCommand::Item& out, const proto::ProductRoute& x) {
   out.set_product_number(x.number());
   out.set_binding(x.binding());
   out.set_newest_binding(x.newest_binding());
+  if (x.has_max_waiting())
+    out.set_max_waiting(x.max_waiting());
 }
 
 /// Returns whether the product has moved, so this binding accepts nothing new.

@@ -248,6 +248,12 @@ std::string render_managers(const proto::ManagersReply& x) {
 }
 
 std::string render_products(const proto::ProductsReply& x) {
+  std::vector<std::string> heading{"NUMBER", "PRODUCT", "SHARD", "BEFORE",
+                                   "SHARE",  "SLOTS",   "RAM",   "GPUS"};
+  auto has_queue_caps = std::ranges::any_of(
+    x.products(), [](auto& y) { return y.limits().has_max_waiting(); });
+  if (has_queue_caps)
+    heading.emplace_back("MAX-WAITING");
   std::vector<std::vector<std::string>> rows;
   for (auto& y : x.products()) {
     auto n = y.shards_size();
@@ -260,10 +266,12 @@ std::string render_products(const proto::ProductsReply& x) {
                     std::to_string(share_of(y.limits()))});
     for (auto what : all_resources)
       rows.back().push_back(held_text(y, what));
+    if (has_queue_caps)
+      rows.back().push_back(y.limits().has_max_waiting()
+                              ? std::to_string(y.limits().max_waiting())
+                              : "-");
   }
-  return render_table(
-    {"NUMBER", "PRODUCT", "SHARD", "BEFORE", "SHARE", "SLOTS", "RAM", "GPUS"},
-    rows);
+  return render_table(heading, rows);
 }
 
 std::string render_shards(const proto::ShardsReply& x) {

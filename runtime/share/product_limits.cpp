@@ -56,6 +56,8 @@ void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to) {
     to.clear_max_gpus();
   if (reset.has_max_file_bytes())
     to.clear_max_file_bytes();
+  if (reset.has_max_waiting())
+    to.clear_max_waiting();
   to.MergeFrom(change.set());
 }
 
@@ -75,6 +77,11 @@ std::string describe(const proto::LimitsChange& x) {
     add("at most " + render_bytes(x.set().max_file_bytes()) + " of files");
   else if (x.reset().has_max_file_bytes())
     add("no cap on files");
+  if (auto n = x.set().max_waiting(); x.set().has_max_waiting())
+    add("at most " + std::to_string(n) + " unfinished task"
+        + (n == 1 ? "" : "s"));
+  else if (x.reset().has_max_waiting())
+    add("no cap on unfinished tasks");
   return out;
 }
 

@@ -31,11 +31,6 @@ std::optional<resource> exceeded_cap(const proto::ProductLimits& x,
 
 result<> check_limits(const proto::ProductLimits& x);
 
-/// Returns whether *x* sets or resets the cap on stored files.
-inline bool limits_files(const proto::LimitsChange& x) {
-  return x.set().has_max_file_bytes() || x.reset().has_max_file_bytes();
-}
-
 void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to);
 
 /// Renders a change for users: "share 2, at most 8 slots, no cap on GPUs".

@@ -77,15 +77,18 @@ std::optional<task_id> first_block(const table_view& view, index_term term,
   return task_id_from_key(row->first.substr(sizeof(term)));
 }
 
-uint64_t count_indexed(const table_view& view, index_term term) {
+uint64_t count_indexed(const table_view& view, index_term term,
+                       uint32_t product) {
   uint64_t out = 0;
-  for_each_row(view, table::task_index, index_prefix(term),
-               [&](auto, auto value) {
-                 out += value.size() == sizeof(uint32_t)
-                          ? read_big_endian<uint32_t>(value, 0)
-                          : 0;
-                 return true;
-               });
+  auto prefix = index_prefix(term);
+  if (product != 0)
+    append_big_endian(prefix, product);
+  for_each_row(view, table::task_index, prefix, [&](auto, auto value) {
+    out += value.size() == sizeof(uint32_t)
+             ? read_big_endian<uint32_t>(value, 0)
+             : 0;
+    return true;
+  });
   return out;
 }
 

@@ -50,6 +50,8 @@ void update_index(table_view& view, const index_changes& xs);
 std::optional<task_id> first_block(const table_view& view, index_term term,
                                    const task_id& id);
 
-uint64_t count_indexed(const table_view& view, index_term term);
+/// @param product Only the tasks of this product; 0: all.
+uint64_t count_indexed(const table_view& view, index_term term,
+                       uint32_t product = 0);
 
 } // namespace coppice

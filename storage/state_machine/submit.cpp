@@ -67,7 +67,18 @@ public:
     }
     if (item.binding() <= product_.sealed())
       return out.set_moved(true);
+    if (item.has_max_waiting() && is_at_cap(item))
+      return set_error(
+        *out.mutable_error(), ec::conflict,
+        "product '" + product_.name()
+          + "' has reached its cap on unfinished tasks, which is "
+          + std::to_string(item.max_waiting())
+          + "; wait for some to end, cancel some, or ask an "
+            "admin to raise its --max-waiting");
     accept(item, out);
+    if (auto i = unfinished_.find(item.product_number());
+        i != unfinished_.end() && !out.has_error())
+      ++i->second;
   }
 
 private:
@@ -89,6 +100,17 @@ private:
       product_.set_sealed(seals);
       put_product(ctx_.view, product_);
     }
+  }
+
+  bool is_at_cap(const item_type& item) {
+    if (get_format(ctx_.view) < lasting_changes_format)
+      return false;
+    auto [known, is_new] = unfinished_.try_emplace(item.product_number());
+    if (is_new)
+      for (auto state : {proto::WAITING, proto::LEASED})
+        known->second
+          += count_indexed(ctx_.view, state_term(state), item.product_number());
+    return known->second >= item.max_waiting();
   }
 
   bool has_same_class(const item_type& item) const {
@@ -247,6 +269,10 @@ private:
   proto::ClassRow class_row_;
 
   uint32_t class_ = 0;
+
+  /// Unfinished tasks of the products that have a cap. The index is updated
+  /// only at the end of the command.
+  std::map<uint32_t, uint64_t> unfinished_;
 };
 
 } // namespace

@@ -6,10 +6,10 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <array>
 #include <charconv>
@@ -123,9 +123,10 @@ struct limit_option {
   std::optional<uint64_t> min_count;
   void (*set)(proto::ProductLimits&, uint64_t);
   uint64_t min_bytes = min_task_ram_bytes;
+  uint64_t max_count = max_share;
 };
 
-constexpr std::array<limit_option, 5> limit_options{{
+constexpr std::array<limit_option, 6> limit_options{{
   {"share",
    "relative weight of the product in fair-share scheduling (default 1)", 1,
    [](auto& x, auto n) { x.set_share(static_cast<uint32_t>(n)); }},
@@ -135,6 +136,9 @@ constexpr std::array<limit_option, 5> limit_options{{
    std::nullopt, [](auto& x, auto n) { x.set_max_ram_bytes(n); }},
   {"max-gpus", "maximum GPUs allocated to the product, or 'none'", 0,
    [](auto& x, auto n) { x.set_max_gpus(static_cast<uint32_t>(n)); }},
+  {"max-waiting", "maximum number of unfinished tasks, or 'none'", 0,
+   [](auto& x, auto n) { x.set_max_waiting(static_cast<uint32_t>(n)); }, 0,
+   UINT32_MAX},
   {"max-files", "maximum size of the product's stored files, or 'none'",
    std::nullopt, [](auto& x, auto n) { x.set_max_file_bytes(n); }, 1'024},
 }};
@@ -154,7 +158,7 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
       x.set(*out.mutable_reset(), 0);
       continue;
     }
-    auto n = x.min_count ? parse_count(text, {*x.min_count, max_share})
+    auto n = x.min_count ? parse_count(text, {*x.min_count, x.max_count})
                          : parse_size(text, {x.min_bytes, max_task_ram_bytes});
     if (!n)
       return usage_error(std::string{"--"} + x.flag + ": " + n.error().message);
@@ -166,9 +170,7 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
 exit_code set_limits(context& ctx, const proto::Request& request) {
   proto::Reply reply;
   auto code = exit_code::success;
-  auto need = limits_files(request.limits().change())
-                ? format_need{chunks_format, "--max-files"}
-                : format_need{sharing_format, "shares"};
+  auto need = format_needed_by(request.limits().change());
   if (!ctx.expect_format(need, code) || !ctx.ask(request, reply, code))
     return code;
   proto::LimitsChange all;
@@ -185,7 +187,7 @@ result<action> prepare_product(const arguments& args) {
   auto sets = !args.words.empty() && args.words[0] == "set";
   if (sets != (change.value().ByteSizeLong() > 0))
     return usage_error("'set PRODUCT' must be used with --share, --max-slots, "
-                       "--max-ram, --max-gpus or --max-files");
+                       "--max-ram, --max-gpus, --max-waiting or --max-files");
   if (!sets)
     return prepare_bind(args);
   if (auto okay = expect_words(args, 2, 2, "the product"); !okay)

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/task_pages.hpp"
 #include "apps/commands/cluster/login.hpp"
 #include "apps/commands/cluster/person_options.hpp"
 #include "apps/commands/cluster/tls_enrolment.hpp"
@@ -11,6 +12,7 @@
 #include "config/node/values.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/request/request_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "storage/tables/formats.hpp"
 #include "tls/invitation.hpp"
@@ -217,6 +219,35 @@ result<action> prepare_ca(const arguments&) {
 
 // -- changes ------------------------------------------------------------------
 
+/// Says what a revoked person still has queued. A failure is only a warning,
+/// because the revocation has succeeded.
+void warn_of_remaining_tasks(context& ctx, const std::string& owner) {
+  auto request = unfinished_tasks();
+  auto& list = *request.mutable_list();
+  list.set_owner(owner);
+  list.set_limit(max_page_tasks);
+  size_t count = 0;
+  size_t waiting = 0;
+  do {
+    auto reply = ctx.cluster().ask(request);
+    if (!reply || reply.value().has_error())
+      return ctx.complain("warning: cannot list the unfinished tasks of "
+                          + owner + "; try 'coppice tasks --owner " + owner
+                          + "'");
+    for (auto& x : reply.value().list().tasks()) {
+      ++count;
+      waiting += x.state() == proto::WAITING ? 1 : 0;
+    }
+    list.set_after(reply.value().list().next());
+  } while (!list.after().empty() && count < max_page_tasks);
+  if (count > 0)
+    ctx.complain(
+      "warning: " + owner + " still has "
+      + (list.after().empty() ? "" : "at least ") + std::to_string(waiting)
+      + " waiting and " + std::to_string(count - waiting)
+      + " running tasks; 'coppice cancel --owner " + owner + "' cancels them");
+}
+
 result<action> prepare_trust_change(const arguments& args) {
   proto::Request request;
   auto& x = *request.mutable_trust();
@@ -237,13 +268,15 @@ result<action> prepare_trust_change(const arguments& args) {
     done = "the former CA is no longer trusted; replace your copies of tls.dir "
            "and of 'coppice tls ca'";
   }
-  return request_action(request,
-                        [done](context& ctx, const proto::Reply& reply) {
-                          ctx.out << done << std::endl;
-                          if (!reply.trust().warning().empty())
-                            ctx.complain("warning: " + reply.trust().warning());
-                          return exit_code::success;
-                        });
+  return request_action(request, [done, revoked = x.revoke()](
+                                   context& ctx, const proto::Reply& reply) {
+    ctx.out << done << std::endl;
+    if (!reply.trust().warning().empty())
+      ctx.complain("warning: " + reply.trust().warning());
+    if (!revoked.empty())
+      warn_of_remaining_tasks(ctx, revoked);
+    return exit_code::success;
+  });
 }
 
 // -- tls ----------------------------------------------------------------------

@@ -7,6 +7,8 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/task_pages.hpp"
 #include "apps/render/render.hpp"
+#include "runtime/spec/spec_check.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/tables/formats.hpp"
 
 namespace po = boost::program_options;
@@ -32,13 +34,36 @@ const char* tell_cancelled(const cancelled_item& x) {
 void declare_cancel(po::options_description& x) {
   declare_change(x);
   x.add_options()("now", "also cancel jobs with run_if = \"always\"")(
-    "mine", "cancel all your unfinished tasks");
+    "mine", "cancel all your unfinished tasks")(
+    "owner", text_value("NAME"), "cancel all unfinished tasks of this person")(
+    "product", text_value("NAME"),
+    "cancel all unfinished tasks of this product; with --mine or --owner, only "
+    "that person's");
 }
 
-exit_code cancel_own_tasks(context& ctx,
-                           const task_change<cancelled_item>& what, bool json) {
-  auto request = unfinished_tasks();
-  request.mutable_list()->set_mine(true);
+/// Returns the request for the tasks that --mine, --owner and --product select.
+result<proto::Request> read_selection(const arguments& args) {
+  if (!args.words.empty())
+    return usage_error(args.has("mine") ? "--mine takes no ids"
+                                        : "--owner and --product take no ids");
+  if (args.has("mine") && args.has("owner"))
+    return usage_error("--mine and --owner contradict each other");
+  // An empty name, as from an unset variable, would select everything.
+  for (std::string option : {"owner", "product"})
+    if (auto name = args.text(option);
+        args.has(option) && (name.empty() || !is_valid_utf8(name)))
+      return usage_error("--" + option + " needs a name");
+  if (auto okay = check_product_name(args.text("product")); !okay)
+    return usage_error(okay.error().message);
+  auto out = unfinished_tasks();
+  out.mutable_list()->set_mine(args.has("mine"));
+  out.mutable_list()->set_owner(args.text("owner"));
+  out.mutable_list()->set_product(args.text("product"));
+  return out;
+}
+
+exit_code cancel_selected(context& ctx, const proto::Request& request,
+                          const task_change<cancelled_item>& what, bool json) {
   proto::Reply reply;
   auto code = exit_code::success;
   if (!ctx.expect_format({sharing_format, "owners"}, code)
@@ -48,7 +73,8 @@ exit_code cancel_own_tasks(context& ctx,
   for (auto& x : reply.list().tasks())
     ids.push_back(x.id());
   if (ids.empty())
-    ctx.complain("you have no unfinished tasks");
+    ctx.complain(request.list().mine() ? "you have no unfinished tasks"
+                                       : "no unfinished task matches");
   return change_tasks(ctx, what, ids, json);
 }
 
@@ -56,13 +82,15 @@ result<action> prepare_cancel(const arguments& args) {
   task_change<cancelled_item> what{ids_to_cancel, items_cancelled,
                                    tell_cancelled};
   what.request.mutable_cancel()->set_now(args.has("now"));
-  if (!args.has("mine"))
+  if (!args.has("mine") && !args.has("owner") && !args.has("product"))
     return prepare_change<cancelled_item>(args, what);
-  if (!args.words.empty())
-    return usage_error("--mine takes no ids");
-  return action{[what, json = args.has("json")](context& ctx) {
-    return cancel_own_tasks(ctx, what, json);
-  }};
+  auto selection = read_selection(args);
+  if (!selection)
+    return selection.error();
+  return action{
+    [what, request = selection.value(), json = args.has("json")](context& ctx) {
+      return cancel_selected(ctx, request, what, json);
+    }};
 }
 
 } // namespace
@@ -82,7 +110,8 @@ const command cancel_command_info{
     "command gets SIGTERM, then SIGKILL after task.term_grace. When you\n"
     "cancel a run of a flow, its jobs with run_if = \"always\" still run.\n"
     "\n"
-    "Example: coppice cancel 1.1.42 1.1.43\n",
+    "Example: coppice cancel 1.1.42 1.1.43\n"
+    "         coppice cancel --owner student1\n",
   .declare = declare_cancel,
   .prepare = prepare_cancel,
 };

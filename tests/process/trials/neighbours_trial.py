@@ -115,9 +115,36 @@ def check_flows_of_members(x):
     x.ask("cancel", of_ann, client="ann")
 
 
+def check_queue_cap(x):
+    """A product's queue has a cap, and an admin can clear it."""
+    def submit(*options):
+        return ["run", "--in=1h", *options, "--", "true"]
+
+    x.ask("product", "set", "two", "--max-waiting=3")
+    first = x.ask(*submit("--key=k"), client="cy")
+    x.ask(*submit("--split=50"), client="cy")
+    x.ask(*submit("--product=two"), client="olga")
+    x.refuses("cap on unfinished tasks", *submit(), client="cy")
+    assert x.ask(*submit("--key=k"), client="cy") == first
+    other = x.ask(*submit(), client="ann").strip()
+    x.forbids("cy", "cancel", "--owner=ann")
+    x.refuses("needs a name", "cancel", "--owner", "")
+    assert len(x.ask("cancel", "--owner=cy").splitlines()) == 2
+    x.ask(*submit(), client="cy")
+    assert len(x.ask("cancel", "--product=two").splitlines()) == 2
+    assert x.task(other)["state"] == "WAITING"
+    x.ask("cancel", other)
+    x.ask("product", "set", "two", "--max-waiting=none")
+    x.ask("tls", "join", x.first.address, x.invite("client", "guest", "member", "--product=two"), client="guest")
+    x.ask(*submit(), client="guest")
+    assert "guest still has 1 waiting and 0 running" in x.run("tls", "revoke", "guest").stderr
+    x.ask("cancel", "--owner=guest")
+
+
 CHECKS = [
     check_rights_of_runs,
     check_flows_of_members,
+    check_queue_cap,
 ]
 
 
