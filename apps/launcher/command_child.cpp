@@ -13,6 +13,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <sys/ioctl.h>
+#include <sys/mount.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -35,15 +36,16 @@ namespace coppice {
 namespace {
 
 /// Makes a system call. Returns its result, or a negated `errno`.
-long call_kernel(long number, long a = 0, long b = 0, long c = 0, long d = 0) {
+long call_kernel(long number, long a = 0, long b = 0, long c = 0, long d = 0,
+                 long e = 0) {
 #ifdef COPPICE_CHILD_SHARES_MEMORY
-  asm volatile("mov %4, %%r10; syscall"
+  asm volatile("mov %4, %%r10; mov %5, %%r8; syscall"
                : "+a"(number)
-               : "D"(a), "S"(b), "d"(c), "r"(d)
-               : "rcx", "r10", "r11", "memory");
+               : "D"(a), "S"(b), "d"(c), "r"(d), "r"(e)
+               : "rcx", "r8", "r10", "r11", "memory");
   return number;
 #else
-  auto out = syscall(number, a, b, c, d);
+  auto out = syscall(number, a, b, c, d, e);
   return out == -1 ? -errno : out;
 #endif
 }
@@ -98,6 +100,38 @@ long become_user(const child_setup& x) {
   return done == 0 ? die_with_launcher(x) : done;
 }
 
+long mount_at(const char* source, const char* target, const char* type,
+              long flags) {
+  return call_kernel(SYS_mount, address_of(source), address_of(target),
+                     address_of(type), flags, 0);
+}
+
+void cover_file(const private_file& x) {
+  auto* scratch = x.scratch_path.c_str();
+  auto file = call_kernel(SYS_openat, AT_FDCWD, address_of(scratch),
+                          O_WRONLY | O_CREAT | O_EXCL, 0644);
+  if (file < 0)
+    return;
+  auto size = static_cast<long>(x.text.size());
+  if (call_kernel(SYS_write, file, address_of(x.text.data()), size) == size
+      && call_kernel(SYS_fchmod, file, 0644) == 0)
+    mount_at(scratch, x.path.c_str(), nullptr, MS_BIND);
+  call_kernel(SYS_close, file);
+}
+
+/// Gives the child a mount namespace with its private files, which still
+/// receives the machine's mounts. The files are in a tmpfs that is mounted only
+/// for a moment, so they need no disk and no clean-up.
+long mount_private_files(const child_setup& x) {
+  if (x.private_files.empty() || call_kernel(SYS_unshare, CLONE_NEWNS) != 0
+      || mount_at(nullptr, "/", nullptr, MS_REC | MS_SLAVE) != 0
+      || mount_at("coppice", "/proc", "tmpfs", MS_NOSUID | MS_NODEV) != 0)
+    return 0;
+  for (auto& file : x.private_files)
+    cover_file(file);
+  return call_kernel(SYS_umount2, address_of("/proc"), MNT_DETACH);
+}
+
 /// Gives the child its own session, and descriptors 0 to 3.
 long set_up_child(const child_setup& x) {
   reset_signals(x);
@@ -110,6 +144,8 @@ long set_up_child(const child_setup& x) {
       done = call_kernel(SYS_dup3, from, to++);
   if (done >= 0 && x.has_terminal)
     done = call_kernel(SYS_ioctl, 0, TIOCSCTTY);
+  if (done >= 0)
+    done = mount_private_files(x);
   if (x.niceness)
     call_kernel(SYS_setpriority, PRIO_PROCESS, 0, *x.niceness);
   return done;

@@ -33,6 +33,14 @@ struct child_limit {
   rlimit64 value{};
 };
 
+/// A file of the machine that the command sees with other contents.
+struct private_file {
+  std::string path;
+  std::string text;
+  /// Where the child creates it: a file name of its own in /proc.
+  std::string scratch_path;
+};
+
 /// Everything that the child needs before its exec. The child shares the
 /// launcher's memory, so this object must not move or change until the child
 /// has closed *status*.
@@ -57,6 +65,9 @@ struct child_setup {
   int status = -1;
   /// Makes *input* the command's controlling terminal.
   bool has_terminal = false;
+
+  /// Ignored if the launcher may not create a mount namespace.
+  std::vector<private_file> private_files;
 
   std::vector<child_limit> limits;
   /// Absolute nice value; if absent, the command inherits the launcher's.

@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/worker/task_run_log.hpp"
+#include "apps/launcher/account_files.hpp"
 #include "apps/launcher/delegation.hpp"
 #include "apps/launcher/exec_failure.hpp"
 #include "runtime/os/journal.hpp"
@@ -192,6 +193,8 @@ std::vector<child_limit> limits_for(const proto::CommandLimits& x,
     add(RLIMIT_CPU, x.cpu_seconds(), x.cpu_seconds() + cpu_grace);
   if (x.address_space_bytes() > 0)
     add(RLIMIT_AS, x.address_space_bytes(), x.address_space_bytes());
+  if (x.processes() > 0)
+    add(RLIMIT_NPROC, x.processes(), x.processes());
   return out;
 }
 
@@ -204,6 +207,8 @@ void set_words(const proto::StartCommand& x, launcher_command& out) {
   for (auto& [name, value] : variables)
     entries.push_back(name + "=" + value);
   auto& setup = *out.setup;
+  if (!x.user().made_up_name().empty())
+    setup.private_files = account_files_for(x.user(), variables["HOME"]);
   setup.environment.assign(std::move(entries));
   setup.candidates.assign(places_of_program(x.argv(0), out.record.path()));
   setup.argv.assign({x.argv().begin(), x.argv().end()});

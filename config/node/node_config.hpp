@@ -287,6 +287,8 @@ struct node_config {
     bool run_as_owner = false;
     /// Far above those of systemd and of user namespaces.
     uid_range member_uids{1'900'000'000, 1'900'065'535};
+    /// For each member; 0 means a quarter of the machine's process ids.
+    uint32_t member_processes = 0;
     /// See `leave_limits`.
     ms idle_exit{0};
     ms lifetime{0};

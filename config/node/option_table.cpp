@@ -461,6 +461,12 @@ void add_worker(std::vector<option>& xs) {
     [](const uid_range& x) {
       return std::to_string(x.first) + '-' + std::to_string(x.last);
     }));
+  xs.push_back(count(
+    {"worker.member_processes",
+     "Maximum number of processes and threads of one member on this node. 0 "
+     "means a quarter of the machine's process ids."},
+    {0, 4'194'304},
+    [](auto& x) -> auto& { return x.worker.member_processes; }));
   xs.push_back(make(
     {"worker.service_listen",
      "Address to which gateways send requests for services on this node. Port "

@@ -5,6 +5,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <fstream>
+
 namespace coppice {
 
 namespace {
@@ -35,6 +38,16 @@ result<system_user> load_user(const node_config& x) {
   return user;
 }
 
+/// Returns how many processes and threads the kernel allows on this machine.
+uint64_t count_process_ids() {
+  uint64_t out = UINT32_MAX;
+  for (auto* file :
+       {"/proc/sys/kernel/pid_max", "/proc/sys/kernel/threads-max"})
+    if (uint64_t limit = 0; std::ifstream{file} >> limit)
+      out = std::min(out, limit);
+  return out;
+}
+
 } // namespace
 
 result<command_rights> load_rights(const node_config& x) {
@@ -59,6 +72,9 @@ result<command_rights> load_rights(const node_config& x) {
     return at(
       "worker.member_uids",
       {ec::invalid_argument, "must not include the uid of worker.user"});
+  out.member_processes = x.worker.member_processes > 0
+                           ? x.worker.member_processes
+                           : count_process_ids() / 4;
   out.uses_accounts = x.worker.run_as_owner;
   out.closed_folders = {x.data.dir, x.tls_folder(), x.worker.secrets};
   auto secrets = secret_store::open(x.worker.secrets, x.data.dir / "masked");

@@ -64,6 +64,10 @@ result<system_user> make_member_user(const command_rights& node,
   system_user out{who.owner(), "", {}};
   out.ids.set_uid(uid);
   out.ids.set_gid(uid);
+  // sudo and crontab would take the member for an account of the same name.
+  out.ids.set_made_up_name(find_user(who.owner())
+                             ? who.owner() + '-' + std::to_string(uid)
+                             : who.owner());
   return out;
 }
 
@@ -83,18 +87,18 @@ result<std::string> command_rights::secret(const std::string& name) const {
   auto has = [&](auto& x) { return secrets && secrets->names().contains(x); };
   if (has(own))
     return secrets->hand_out(own);
-  if (secrets && !is_member && secrets->has_folder())
+  if (secrets && member == 0 && secrets->has_folder())
     return secrets->hand_out(name);
   return error{ec::not_found,
-               "this node has no secret " + (is_member ? own : name)};
+               "this node has no secret " + (member != 0 ? own : name)};
 }
 
 result<command_rights> rights_for(command_rights node, const proto::RunAs& who,
                                   std::string product) {
   node.product = std::move(product);
-  node.is_member = who.member() != 0;
+  node.member = who.member();
   auto has_account = node.uses_accounts && !who.account().empty();
-  if (!node.is_member && !has_account)
+  if (node.member == 0 && !has_account)
     return node;
   if (!node.user)
     return error{ec::invalid_argument,
@@ -173,6 +177,8 @@ result<> add_rights(const command_rights& rights, const secret_list& wanted,
   };
   if (auto& user = rights.user) {
     *to.mutable_user() = user->ids;
+    if (rights.member != 0)
+      to.mutable_limits()->set_processes(rights.member_processes);
     add("HOME", user->home.empty() ? to.working_folder() : user->home);
     add("USER", user->name);
     add("LOGNAME", user->name);

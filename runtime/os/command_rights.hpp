@@ -46,6 +46,9 @@ struct command_rights {
   bool uses_accounts = false;
   uid_range member_uids{};
 
+  /// `worker.member_processes`.
+  uint64_t member_processes = 0;
+
   /// Folders that no command may be able to enter.
   std::vector<std::filesystem::path> closed_folders{};
 
@@ -54,8 +57,8 @@ struct command_rights {
   /// The command's product. Its secrets take precedence over shared ones.
   std::string product{};
 
-  /// Whether the owner is a member, who gets only the secrets of *product*.
-  bool is_member = false;
+  /// See `RunAs`. A member gets only the secrets of *product*.
+  uint32_t member = 0;
 
   /// Whether *user* is used only for the commands of one person.
   bool is_apart = false;
@@ -88,8 +91,8 @@ private:
   std::optional<proto::CommandUser> before_;
 };
 
-/// Sets the user of a command, and adds the secrets *wanted* to its
-/// environment.
+/// Sets the user of a command and that user's limits, and adds the secrets
+/// *wanted* to its environment.
 /// @returns An error that names a secret that cannot be read.
 result<> add_rights(const command_rights& rights, const secret_list& wanted,
                     proto::StartCommand& to);

@@ -182,6 +182,7 @@ private:
     info.set_owner(is_public() ? "" : preparation_.owner);
     info.set_user(preparation_.rights.user ? preparation_.rights.user->name
                                            : "");
+    info.set_member(preparation_.rights.member);
     info.set_built_ms(wall_clock_ms());
     if (std::error_code ignored; exists(dir / "build/before", ignored)) {
       // The user who ran the build wrote these files, and may have replaced

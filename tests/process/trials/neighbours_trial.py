@@ -141,10 +141,25 @@ def check_queue_cap(x):
     x.ask("cancel", "--owner=guest")
 
 
+def check_user_names(x):
+    """A member's command has a user name, a home folder, and a limit on its processes."""
+    accounts = pathlib.Path("/etc/passwd").read_text()
+    script = 'whoami; id -gn >/dev/null && test "$(getent passwd $(id -u) | cut -d: -f6)" = "$HOME" && ls /proc/self/fd'
+    assert x.shell("ann", script).split()[:2] == ["ann", "0"]
+    assert x.shell("ann", "getent passwd ann | cut -d: -f6-", "--env=HOME=/a:b") == "/:/bin/sh\n"
+    x.ask("tls", "join", x.first.address, x.invite("client", "daemon", "member", "--product=two"), client="daemon")
+    assert x.shell("daemon", "whoami").startswith("daemon-19")
+    assert pathlib.Path("/etc/passwd").read_text() == accounts
+    limit = "bash -c 'ulimit -Hu'"
+    assert int(x.shell("ann", limit)) <= int(pathlib.Path("/proc/sys/kernel/pid_max").read_text()) // 4
+    assert x.shell("olga", limit) == subprocess.check_output(limit, shell=True, text=True)
+
+
 CHECKS = [
     check_rights_of_runs,
     check_flows_of_members,
     check_queue_cap,
+    check_user_names,
 ]
 
 
