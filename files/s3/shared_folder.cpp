@@ -4,6 +4,7 @@
 #include "files/s3/shared_folder.hpp"
 
 #include "runtime/files/file_object.hpp"
+#include "runtime/os/command_rights.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
 
@@ -15,7 +16,9 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
+#include <optional>
 #include <set>
+#include <tuple>
 
 namespace coppice::s3 {
 
@@ -61,9 +64,29 @@ result<> make_durable_folder(const fs::path& dir) {
   return file_refusal(dir, "cannot be created", errno);
 }
 
+/// Returns the user as whom this node must write in *dir*, so that the other
+/// nodes can read the files: its owner, if this node runs as root.
+std::optional<system_user> find_writer(const fs::path& dir) {
+  struct stat info {};
+  if (::geteuid() != 0 || ::stat(dir.c_str(), &info) != 0 || info.st_uid == 0)
+    return std::nullopt;
+  system_user out;
+  out.ids.set_uid(info.st_uid);
+  out.ids.set_gid(info.st_gid);
+  out.ids.add_groups(info.st_gid);
+  return can_enter(out, dir) ? std::optional{out} : std::nullopt;
+}
+
 // A key gets its row only after this write, and its data never changes. So no
 // temporary name is needed, and a concurrent writer does no harm.
 result<> put_key(const call& x, const fs::path& path) {
+  auto writer = find_writer(cluster_folder_of(x.bucket));
+  // Earlier versions have left folders and files that belong to root.
+  for (auto& entry : {path.parent_path(), path})
+    if (writer)
+      std::ignore
+        = ::lchown(entry.c_str(), writer->ids.uid(), writer->ids.gid());
+  const acting_as rights{writer};
   if (auto made = make_durable_folder(path.parent_path()); !made)
     return made;
   unique_fd file{::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
@@ -113,9 +136,10 @@ result<> run_folder_call(call& x, std::set<fs::path>& written) {
 } // namespace
 
 result<> create_store(const proto::Bucket& x) {
-  return x.folder().empty()
-           ? ok()
-           : as_store_error(make_durable_folder(cluster_folder_of(x)));
+  if (x.folder().empty())
+    return ok();
+  const acting_as rights{find_writer(x.folder())};
+  return as_store_error(make_durable_folder(cluster_folder_of(x)));
 }
 
 result<> run_folder_calls(std::vector<call>& xs,
