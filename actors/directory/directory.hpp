@@ -270,6 +270,10 @@ struct directory_state {
   /// Makes the owner of a task the author of a request with its token.
   void admit_from_task(proto::Request& x, const reply_handler& f);
 
+  /// Removes an environment from a worker if it is one of *member*.
+  void remove_own_environment(const proto::PersonRow& member,
+                              const proto::Request& x, const reply_handler& f);
+
   /// Calls *then* if *caller* may use the objects; otherwise *f* gets a
   /// refusal.
   void check_objects(const proto::PersonRow& caller, const named_objects& xs,

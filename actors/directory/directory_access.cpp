@@ -8,6 +8,7 @@
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "runtime/access/client_rights.hpp"
+#include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/members/member_view.hpp"
 #include "runtime/request/request_rules.hpp"
@@ -17,6 +18,7 @@
 #include "storage/rows/trust_rows.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -79,12 +81,40 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   auto named = admit_member(caller, x);
   if (!named)
     return reply_with_refusal(f, named.error());
-  const reply_handler censored = [caller, f](proto::Reply& reply) {
-    censor_for_member(caller, reply);
+  const reply_handler censored = [this, caller, f](proto::Reply& reply) {
+    std::set<std::string> services;
+    if (reply.has_regenerations())
+      read_cluster([&](const table_view& view) {
+        for (auto& row : get_services(view))
+          if (has_product(caller, row.spec().run_as().product()))
+            services.insert(row.spec().name());
+      });
+    censor_for_member(caller, reply, services);
     f(reply);
   };
+  if (x.has_remove_environment())
+    return remove_own_environment(caller, x, f);
   check_objects(caller, named.value(), f,
                 [this, x, censored]() mutable { route(x, censored); });
+}
+
+void directory_state::remove_own_environment(const proto::PersonRow& member,
+                                             const proto::Request& x,
+                                             const reply_handler& f) {
+  proto::Request list;
+  list.mutable_environments()->set_node(x.remove_environment().node());
+  route(list, [this, member, request = x, f](proto::Reply& reply) mutable {
+    censor_for_member(member, reply);
+    auto& id = *request.mutable_remove_environment()->mutable_id();
+    for (auto& own : reply.environments().environments())
+      if (!id.empty() && own.id().starts_with(id)) {
+        id = own.id();
+        return route(request, f);
+      }
+    if (!reply.has_error())
+      reply.mutable_environments()->Clear();
+    f(reply);
+  });
 }
 
 void directory_state::admit_from_task(proto::Request& x,

@@ -38,6 +38,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kCounts:
     case kinds::kCredentials:
     case kinds::kEmit:
+    case kinds::kEnvironments:
     case kinds::kEvents:
     case kinds::kFlows:
     case kinds::kGet:
@@ -47,6 +48,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kProducts:
     case kinds::kReadFiles:
     case kinds::kRegenerations:
+    case kinds::kRemoveEnvironment: // The DIRECTORY checks whose it is.
     case kinds::kRenew:
     case kinds::kServices:
     case kinds::kShards:
@@ -79,6 +81,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kFirings:
     case kinds::kLeaseTasks:
     case kinds::kList:
+    case kinds::kRegenerate:
     case kinds::kService:
     case kinds::kServiceLog:
     case kinds::kStartFlow:
@@ -114,6 +117,8 @@ public:
       check_service(x.service());
     else if (x.has_service_log())
       out_.service = x.service_log().service();
+    else if (x.has_regenerate())
+      check_regeneration(*x.mutable_regenerate()->mutable_target());
     else if (x.has_store_files())
       check_uploader(*x.mutable_store_files()->mutable_uploader());
     else // Only one of them is set.
@@ -233,6 +238,17 @@ private:
     refuse_if(x.has_apply() && x.apply().form() != proto::PROCESS_SERVICE,
               "run a service inside the node");
     check_files(task_options_of(x.apply()));
+  }
+
+  void check_regeneration(std::string& target) {
+    constexpr std::string_view prefix = "service:";
+    if (!target.starts_with(prefix))
+      target.insert(0, prefix);
+    auto name = target.substr(prefix.size());
+    out_.tasks_are = named_objects::to_stop;
+    out_.service = name.substr(0, name.find('/'));
+    refuse_if(out_.service.empty() || name.find(':') != std::string::npos,
+              "regenerate anything but their own services and tasks");
   }
 
   void check_uploader(proto::Uploader& x) {

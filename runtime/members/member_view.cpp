@@ -101,8 +101,18 @@ void censor_definitions(const proto::PersonRow& member, proto::Reply& x) {
       row = without_secrets(std::move(row));
 }
 
+bool is_own_environment(const proto::PersonRow& member,
+                        const proto::EnvironmentInfo& x) {
+  // Earlier versions recorded only the Unix user.
+  return x.member() != 0
+           ? x.member() == member.number()
+           : has_product(member, x.owner()) && !x.user().empty()
+               && (x.user() == member.name() || x.user() == member.account());
+}
+
 /// Filters warnings, notes and events, which may quote anybody's failures.
-void censor_notes(const proto::PersonRow& member, proto::Reply& x) {
+void censor_notes(const proto::PersonRow& member,
+                  const std::set<std::string>& services, proto::Reply& x) {
   if (x.has_counts())
     keep_only(*x.mutable_counts()->mutable_concerns(), [&](auto& concern) {
       return std::ranges::any_of(member.products(), [&](auto& product) {
@@ -112,8 +122,14 @@ void censor_notes(const proto::PersonRow& member, proto::Reply& x) {
     });
   if (x.has_triggers())
     x.mutable_triggers()->clear_concerns();
-  if (x.has_regenerations())
-    x.mutable_regenerations()->Clear();
+  if (x.has_regenerations()) {
+    x.mutable_regenerations()->clear_counts();
+    keep_only(*x.mutable_regenerations()->mutable_regenerations(),
+              [&](auto& row) { return services.contains(row.service()); });
+  }
+  if (x.has_environments())
+    keep_only(*x.mutable_environments()->mutable_environments(),
+              [&](auto& y) { return is_own_environment(member, y); });
   if (x.has_credentials()) {
     x.mutable_credentials()->clear_credentials();
     x.mutable_credentials()->clear_concerns();
@@ -128,10 +144,11 @@ void censor_notes(const proto::PersonRow& member, proto::Reply& x) {
 
 } // namespace
 
-void censor_for_member(const proto::PersonRow& member, proto::Reply& x) {
+void censor_for_member(const proto::PersonRow& member, proto::Reply& x,
+                       const std::set<std::string>& services) {
   censor_tasks(member, x);
   censor_definitions(member, x);
-  censor_notes(member, x);
+  censor_notes(member, services, x);
   for (auto& object : x.read_files().objects())
     if (auto okay = check_object_access(member, object); !okay) {
       x.Clear();

@@ -90,6 +90,11 @@ exit_code await_end(context& ctx, std::set<uint64_t> numbers,
     auto found = look(ctx, numbers, code);
     if (!found)
       return code;
+    // A member no longer sees those of a service that was removed.
+    if (found.value().empty()) {
+      ctx.complain("the regeneration is no longer listed");
+      return exit_code::work_failed;
+    }
     for (auto& x : found.value()) {
       if (is_under_way(x))
         continue;

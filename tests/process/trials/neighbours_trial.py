@@ -155,11 +155,43 @@ def check_user_names(x):
     assert x.shell("olga", limit) == subprocess.check_output(limit, shell=True, text=True)
 
 
+def check_services_and_environments(x):
+    """Members regenerate their own services, and list and remove their own environments."""
+    x.ask("service", "apply", "--wait", "-", client="ann",
+          text="[service.web]\ncommand = sleep 600\nport = none\nmin_healthy = 0s")
+    x.refuses("belongs to ann", "regenerate", "web", client="bo")
+    x.forbids("ann", "regenerate", "a")
+    x.ask("regenerate", "web", "--wait", client="ann")
+    assert "web" in x.ask("regenerations", client="bo") and x.ask("regenerations", client="cy") == ""
+    x.ask("service", "remove", "web", client="ann")
+    (x.folder / "setup.sh").write_text("true")
+    for who in "ann", "bo":
+        x.shell(who, "true", f"--setup={x.folder}/setup.sh")
+    (own,) = map(json.loads, x.ask("environments", "--json", client="ann").splitlines())
+    x.refuses("there is no environment", "environments", "--remove", own["id"], client="bo")
+    x.ask("environments", "--remove", own["id"][:8], client="ann")
+    assert len(x.ask("environments", "--json").splitlines()) == 1
+
+
+def check_shared_store(x):
+    """A node that runs as root leaves nothing in a shared store that its owner cannot read."""
+    store = x.folder / "store"
+    store.mkdir(0o700)
+    shutil.chown(store, "daemon")
+    with Lab(x.binary, x.folder.parent / "second", 7600, "s", files_store=store, storage_reserve="1MiB") as y:
+        y.found()
+        y.ask("run", "--wait", "--output=out", "--", "sh", "-c", "head -c 3M /dev/urandom >out")
+    assert {path.owner() for path in store.rglob("*")} == {"daemon"}
+    assert sum(path.stat().st_size for path in store.rglob("*")) >= 3 << 20
+
+
 CHECKS = [
     check_rights_of_runs,
     check_flows_of_members,
     check_queue_cap,
     check_user_names,
+    check_services_and_environments,
+    check_shared_store,
 ]
 
 
