@@ -22,6 +22,7 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
     return listed.error();
   launcher = sys.spawn<caf::detached>(launcher_link, socket);
   room = options.room;
+  options.active = active;
   environments = options.environments;
   options.launcher = launcher;
   options.used_bytes = used_bytes;
@@ -58,6 +59,7 @@ void node_commands::equip(executor_options& x, bool is_own) const {
   x.pool = is_own ? own_pool_ : pool;
   x.has_store = !is_own;
   x.room = room;
+  x.active = active;
   x.environments = environments;
   x.tools = tool_labels();
   if (!launcher)

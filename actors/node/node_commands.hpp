@@ -72,6 +72,8 @@ public:
 
   attach_host_actor sessions;
 
+  std::shared_ptr<active_folders> active = std::make_shared<active_folders>();
+
   /// Allocates the worker's disk space to the inputs of attempts.
   std::shared_ptr<work_disk> room;
 

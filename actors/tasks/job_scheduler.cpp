@@ -366,6 +366,8 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
                                              *assignment);
       if (!spec)
         continue; // The view failed; the lease will expire.
+      if (spec->has_exec())
+        assignment->set_owner(get_owner(view, pick.id));
       auto& to = out[pick.worker];
       to.assignments.push_back(std::move(assignment));
       add_lease(to, pick.id, attempt, pick.worker, *spec,

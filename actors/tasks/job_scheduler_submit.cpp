@@ -23,6 +23,7 @@
 
 #include <algorithm>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -348,6 +349,11 @@ void job_scheduler_state::item_submitted(accepted& item,
     *assignment->mutable_ref()->mutable_task() = said.id();
     assignment->mutable_ref()->set_attempt(1);
     assignment->set_spec(std::move(item.bytes));
+    // If that fails, the worker counts the files by their product.
+    if (item.checked->spec.has_exec())
+      std::ignore = store->read([&](const table_view& view, uint64_t) {
+        assignment->set_owner(get_owner(view, from_ref(said.id())));
+      });
   } else if (said.task_class() != 0) {
     if (said.task_class() != item.task_class)
       add_class(said.task_class(), item.checked->needs);

@@ -40,8 +40,14 @@ void executor_state::init(executor_options xs) {
   if (!options.pool)
     options.pool = std::make_shared<slot_pool>(options.slots);
   options.pool->join();
-  paths = {options.data_dir, options.work_dir, options.secrets, options.room,
-           options.shard == 0 ? options.environments : nullptr};
+  paths = {options.data_dir,
+           options.work_dir,
+           options.secrets,
+           options.room,
+           options.shard == 0 ? options.environments : nullptr,
+           options.shard,
+           options.active,
+           options.all_kept};
   std::vector<attempt_key> adopted;
   auto takeovers = read_takeovers(paths);
   for (auto& x : options.kept) {
@@ -116,7 +122,7 @@ void executor_state::on_tick() {
   // Often, because running commands may need the room.
   if (now - folders_pruned_at >= std::chrono::seconds{1}) {
     folders_pruned_at = now;
-    prune_kept_folders();
+    self->send(files, prune_folders{options.folders});
   }
 }
 
@@ -131,8 +137,6 @@ void executor_state::on_exit(const caf::exit_msg& x) {
 void executor_state::prune_logs() {
   find_old_logs ask;
   ask.bounds = options.logs;
-  // Each of the worker's executors gets an equal part.
-  ask.bounds.max_bytes /= session->shards();
   for (auto& [key, unused] : runner->attempts())
     ask.running.push_back(key);
   // No deadline: it is in this process, and a large folder takes long.
@@ -154,13 +158,6 @@ void executor_state::prune_logs() {
         log::warn("{} cannot check which old output to remove: {}", label(),
                   caf::to_string(why));
       });
-}
-
-void executor_state::prune_kept_folders() {
-  auto bounds = options.folders;
-  auto shards = session->shards();
-  bounds.max_bytes = (bounds.max_bytes + shards - 1) / shards;
-  self->send(files, prune_folders{bounds});
 }
 
 std::string executor_state::label() const {

@@ -82,8 +82,6 @@ struct executor_state {
   /// Removes output that is beyond the bounds.
   void prune_logs();
 
-  void prune_kept_folders();
-
   /// Returns its name for the log.
   std::string label() const;
 

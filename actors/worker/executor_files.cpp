@@ -102,7 +102,9 @@ kept_log describe(const attempt_key& key, const fs::path& file) {
   // Counts blocks, because parts that were cut out take no space.
   auto blocks = ::stat(file.c_str(), &facts) == 0 ? facts.st_blocks : 0;
   return {key, folder_bytes + static_cast<uint64_t>(blocks) * 512,
-          changed_ms(file)};
+          changed_ms(file),
+          blocks > 0 ? marked_user(file.parent_path(), key.task)
+                     : disk_user_of("", key.task)};
 }
 
 /// Reads up to *limit* bytes.
@@ -123,6 +125,23 @@ bool read_log_part(int fd, uint64_t offset, uint64_t limit, std::string& out) {
   }
   out.resize(got);
   return true;
+}
+
+/// Returns the space on the disk of the kept folders, and who uses it if it is
+/// short.
+disk_capacity measure_disk(const attempt_paths& paths,
+                           const folder_bounds& bounds) {
+  constexpr auto pause_factor = 20;
+  std::error_code ignored;
+  auto space = fs::space(paths.shelf(), ignored);
+  disk_capacity out{space.capacity, space.available};
+  if (out.free_bytes >= target_free_bytes(bounds, out))
+    return out;
+  auto reading = paths.active->measure(paths.shelf(), pause_factor);
+  out.free_bytes = std::max(out.free_bytes, reading.free_bytes);
+  for (auto& x : reading.attempts)
+    out.running[x.user] += x.bytes;
+  return out;
 }
 
 } // namespace
@@ -227,9 +246,12 @@ void executor_files_state::release(const release_folders& xs) {
 
 void executor_files_state::release(const attempt_key& key, bool has_succeeded,
                                    const proto::TaskSpec* spec) {
-  // Its output ages from now on, no matter when the attempt last wrote.
-  set_changed(paths.log_file(key), wall_clock_ms());
   auto folder = follow_takeover(paths.folder(key));
+  auto log_file = paths.log_file(key);
+  // Its output ages from now on, no matter when the attempt last wrote.
+  set_changed(log_file, wall_clock_ms());
+  if (struct stat log{}; ::stat(log_file.c_str(), &log) == 0 && log.st_size > 0)
+    mark_user(log_file.parent_path(), paths.active->user_of(folder));
   if (folder != paths.folder(key))
     ::unlink(paths.folder(key).c_str());
   if (has_succeeded)
@@ -248,13 +270,22 @@ void executor_files_state::release(const attempt_key& key, bool has_succeeded,
   auto is_kept = !has_succeeded || has_unnamed_files;
   if (paths.room)
     paths.room->spares.take_back(folder / work_entry, !is_kept);
-  if (is_removed || ::rmdir(folder.c_str()) == 0)
-    return;
-  if (!is_kept)
-    return remove_folder(folder);
-  if (has_succeeded)
+  is_removed = is_removed || ::rmdir(folder.c_str()) == 0;
+  if (!is_removed && is_kept && has_succeeded)
     mark_as_succeeded(folder);
-  kept->add(key, folder);
+  if (!is_removed)
+    is_kept ? keep(key, folder) : remove_folder(folder);
+  paths.active->remove(folder);
+}
+
+void executor_files_state::keep(const attempt_key& key,
+                                const fs::path& folder) {
+  remove_user_mark(folder); // The command could have made one.
+  mark_user(folder, paths.active->user_of(folder));
+  paths.active->while_not_measuring([&] {
+    kept->add(key, folder);
+    paths.all_kept->folders.post(paths.shard, kept->list());
+  });
 }
 
 void executor_files_state::prune(folder_bounds bounds) {
@@ -262,7 +293,18 @@ void executor_files_state::prune(folder_bounds bounds) {
     bounds.wanted_bytes = paths.room->tend();
   if (paths.environments)
     paths.environments->prune();
-  kept->prune(bounds);
+  auto own = kept->list();
+  auto has_folders = !own.empty();
+  paths.all_kept->folders.post(paths.shard, std::move(own));
+  if (!has_folders)
+    return;
+  auto disk = measure_disk(paths, bounds);
+  auto beyond = folders_to_remove(paths.all_kept->folders.all(), bounds,
+                                  std::move(disk), wall_clock_ms());
+  for (auto& key : beyond)
+    kept->remove(key);
+  if (!beyond.empty())
+    paths.all_kept->folders.post(paths.shard, kept->list());
 }
 
 old_logs executor_files_state::find(const find_old_logs& x) const {
@@ -281,7 +323,20 @@ old_logs executor_files_state::find(const find_old_logs& x) const {
         ended.push_back(describe(key, file));
     });
   });
-  return {beyond_bounds(std::move(ended), x.bounds, wall_clock_ms())};
+  paths.all_kept->logs.post(paths.shard, ended);
+  std::set<attempt_key> beyond;
+  for (auto& log :
+       beyond_bounds(paths.all_kept->logs.all(), x.bounds, wall_clock_ms()))
+    beyond.insert(log.key);
+  old_logs out;
+  std::erase_if(ended, [&](auto& log) {
+    if (beyond.contains(log.key))
+      out.items.push_back(log);
+    return beyond.contains(log.key);
+  });
+  paths.all_kept->logs.post(paths.shard, std::move(ended));
+  std::ranges::sort(out.items, {}, &kept_log::ended_ms);
+  return out;
 }
 
 void executor_files_state::remove_some(remove_logs& x) const {
@@ -295,8 +350,11 @@ void executor_files_state::remove_some(remove_logs& x) const {
   for (; x.done < end; ++x.done) {
     auto file = paths.log_file(x.items[x.done].key);
     ::unlink(file.c_str());
-    // Fails while output of another attempt is there, as it should.
-    ::rmdir(file.parent_path().c_str());
+    if (auto folder = file.parent_path();
+        ::rmdir(folder.c_str()) != 0 && latest_log(folder) == 0) {
+      remove_user_mark(folder);
+      ::rmdir(folder.c_str());
+    }
   }
   self->send(self, std::move(x));
 }

@@ -5,6 +5,7 @@
 
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
+#include "actors/worker/disk_users.hpp"
 #include "actors/worker/kept_folders.hpp"
 #include "runtime/os/secret_store.hpp"
 #include "runtime/task/attempt_key.hpp"
@@ -17,6 +18,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <memory>
 #include <optional>
 #include <vector>
 
@@ -35,6 +37,9 @@ struct attempt_paths {
   /// Gets the inputs of successes; may be null.
   std::shared_ptr<work_disk> room{};
   std::shared_ptr<environment_shelf> environments{};
+  uint32_t shard = 0;
+  std::shared_ptr<active_folders> active = std::make_shared<active_folders>();
+  std::shared_ptr<kept_files> all_kept = std::make_shared<kept_files>();
 
   const std::filesystem::path& work() const noexcept {
     return work_dir.empty() ? data_dir : work_dir;
@@ -102,7 +107,7 @@ struct prune_folders {
   folder_bounds bounds;
 };
 
-/// Finds output that is beyond the bounds.
+/// Finds this shard's part of the output that is beyond the worker's bounds.
 struct find_old_logs {
   log_bounds bounds;
   /// Running attempts, whose output is left out.
@@ -147,6 +152,10 @@ struct executor_files_state {
   void release(const attempt_key& key, bool has_succeeded,
                const proto::TaskSpec* spec);
 
+  /// Moves the folder of an attempt among the kept ones.
+  void keep(const attempt_key& key, const std::filesystem::path& folder);
+
+  /// Removes this shard's part of the folders that are beyond the bounds.
   void prune(folder_bounds bounds);
 
   old_logs find(const find_old_logs& x) const;

@@ -6,6 +6,7 @@
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/worker/command_inspection.hpp"
+#include "actors/worker/disk_users.hpp"
 #include "actors/worker/handover.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
@@ -120,6 +121,9 @@ struct executor_options {
   log_bounds logs;
   /// The same for the folders of attempts that did not succeed.
   folder_bounds folders;
+  /// Shared by the executors of a worker; `active` also with the EXEC_HOST.
+  std::shared_ptr<kept_files> all_kept = std::make_shared<kept_files>();
+  std::shared_ptr<active_folders> active = std::make_shared<active_folders>();
   /// Null in tests.
   std::shared_ptr<work_disk> room;
   std::shared_ptr<environment_shelf> environments;

@@ -3,6 +3,7 @@
 
 #include "actors/worker/kept_folders.hpp"
 
+#include "actors/worker/disk_users.hpp"
 #include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/small_file.hpp"
 #include "files/attempt_files.hpp"
@@ -10,7 +11,6 @@
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/os/wall_clock.hpp"
 #include "runtime/task/attempt_ref.hpp"
 
 #include <fcntl.h>
@@ -90,27 +90,26 @@ void kept_folders::add(const attempt_key& key, const fs::path& folder) {
     remove_folder(folder);
 }
 
-void kept_folders::prune(const folder_bounds& bounds) {
+std::vector<kept_folder> kept_folders::list() {
   refresh();
-  if (all_.empty())
-    return;
-  std::error_code err;
-  auto disk = fs::space(root_, err);
-  std::vector<kept_folder> xs;
-  xs.reserve(all_.size());
+  std::vector<kept_folder> out;
+  out.reserve(all_.size());
   for (auto& [key, x] : all_)
-    xs.push_back(x);
-  for (auto& key :
-       folders_to_remove(std::move(xs), bounds, {disk.capacity, disk.available},
-                         wall_clock_ms())) {
-    if (all_.extract(key).mapped().has_outputs)
-      log::warn("executor removes the folder of {}, with the outputs in it",
-                to_string(key));
-    // Remove the record first, so that no attempt takes over a partly deleted
-    // folder.
-    remove_record(path_of(key));
-    remove_folder(path_of(key));
-  }
+    out.push_back(x);
+  return out;
+}
+
+void kept_folders::remove(const attempt_key& key) {
+  auto found = all_.extract(key);
+  if (!found)
+    return;
+  if (found.mapped().has_outputs)
+    log::warn("executor removes the folder of {}, with the outputs in it",
+              to_string(key));
+  // Remove the record first, so that no attempt takes over a partly deleted
+  // folder.
+  remove_record(path_of(key));
+  remove_folder(path_of(key));
 }
 
 void kept_folders::enter(const attempt_key& key) {
@@ -131,6 +130,7 @@ void kept_folders::enter(const attempt_key& key) {
   out.ended_ms = stamp_of(info).written_ns / 1'000'000;
   auto record = read_record(path_of(key));
   out.has_unsaved_work = record && !record->is_saved();
+  out.user = marked_user(path_of(key), key.task);
   all_[key] = out;
 }
 

@@ -10,6 +10,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -39,8 +40,11 @@ public:
   /// Moves the folder of an ended attempt among the kept folders.
   void add(const attempt_key& key, const std::filesystem::path& folder);
 
-  /// Removes folders until the rest are within *bounds*.
-  void prune(const folder_bounds& bounds);
+  /// Returns the folders, as they are on the disk now.
+  std::vector<kept_folder> list();
+
+  /// Does nothing if the folder is not one of these.
+  void remove(const attempt_key& key);
 
   std::filesystem::path path_of(const attempt_key& key) const {
     return root_ / attempt_folder_name(key);

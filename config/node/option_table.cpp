@@ -404,7 +404,8 @@ void add_worker(std::vector<option>& xs) {
   xs.push_back(size(
     {"worker.logs_max",
      "Maximum total size of the log output of all ended attempts. The oldest "
-     "log is removed first; the latest is always kept."},
+     "logs of the owner with the most are removed first; the latest log is "
+     "always kept."},
     {0, TiB}, [](auto& x) -> auto& { return x.worker.logs_max_bytes; }));
   xs.push_back(duration(
     {"worker.folders_keep",

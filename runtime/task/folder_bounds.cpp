@@ -14,15 +14,8 @@ namespace {
 
 constexpr std::chrono::milliseconds keep_successes = std::chrono::hours{24};
 
-/// Returns the free space that running commands should have.
-uint64_t target_free_bytes(const folder_bounds& bounds,
-                           const disk_capacity& disk) {
-  return std::max(bounds.reserve_bytes,
-                  std::min(disk.size_bytes / 10, uint64_t{10} << 30));
-}
-
 /// The order in which folders are removed, the first value first.
-enum class worth { succeeded, superseded, latest, with_outputs };
+enum class worth { removed, succeeded, superseded, latest, with_outputs };
 
 std::vector<std::pair<worth, kept_folder>>
 in_removal_order(std::vector<kept_folder> xs) {
@@ -44,55 +37,133 @@ in_removal_order(std::vector<kept_folder> xs) {
   return out;
 }
 
+/// Applies the limits to the folders, one limit after the other.
+class folder_pruning {
+public:
+  using ranked_folder = std::pair<worth, kept_folder>;
+
+  folder_pruning(std::vector<kept_folder> xs, const folder_bounds& bounds,
+                 disk_capacity disk, std::vector<attempt_key>& removed)
+    : all_(in_removal_order(std::move(xs))),
+      bounds_(bounds),
+      disk_(std::move(disk)),
+      removed_(removed) {
+    // nop
+  }
+
+  void limit_total_size() {
+    auto queue = queue_of(is_plain);
+    auto latest = std::find_if(all_.rbegin(), all_.rend(), is_plain);
+    auto bytes = plain_bytes();
+    while (auto* x = bytes > bounds_.max_bytes || bounds_.max_bytes == 0
+                       ? queue.pop()
+                       : nullptr) {
+      bytes -= x->second.bytes;
+      if (x != &*latest || x->second.has_succeeded || bounds_.max_bytes == 0)
+        remove(*x);
+    }
+  }
+
+  void limit_count() {
+    eviction_queue<ranked_folder> queue;
+    size_t count = 0;
+    for (auto& x : all_)
+      if (!is_removed(x)) {
+        queue.add(x.second.user, x, 1);
+        ++count;
+      }
+    for (; count > bounds_.max_count; --count)
+      remove(*queue.pop());
+  }
+
+  /// Nobody pays for a larger user whose files cannot be removed.
+  void free_disk_space() {
+    auto queue = queue_of([](const ranked_folder&) { return true; });
+    for (auto& [user, bytes] : disk_.running)
+      queue.charge(user, bytes);
+    while (disk_.free_bytes < target_free_bytes(bounds_, disk_)) {
+      auto* x = queue.pop();
+      if (!x || (!is_plain(*x) && disk_.free_bytes >= bounds_.reserve_bytes))
+        return;
+      remove(*x);
+    }
+  }
+
+  void make_room_for_inputs() {
+    auto needed = bounds_.reserve_bytes + bounds_.wanted_bytes;
+    if (bounds_.wanted_bytes == 0 || disk_.free_bytes + plain_bytes() < needed)
+      return;
+    for (auto queue = queue_of(is_plain); disk_.free_bytes < needed;)
+      remove(*queue.pop());
+  }
+
+private:
+  static bool is_plain(const ranked_folder& x) {
+    return x.first != worth::with_outputs && !is_removed(x);
+  }
+
+  static bool is_removed(const ranked_folder& x) {
+    return x.first == worth::removed;
+  }
+
+  eviction_queue<ranked_folder>
+  queue_of(bool (*is_wanted)(const ranked_folder&)) {
+    eviction_queue<ranked_folder> out;
+    for (auto& x : all_)
+      if (!is_removed(x) && is_wanted(x))
+        out.add(x.second.user, x, x.second.bytes);
+    return out;
+  }
+
+  uint64_t plain_bytes() const {
+    uint64_t out = 0;
+    for (auto& x : all_)
+      out += is_plain(x) ? x.second.bytes : 0;
+    return out;
+  }
+
+  void remove(ranked_folder& x) {
+    x.first = worth::removed;
+    removed_.push_back(x.second.key);
+    disk_.free_bytes += x.second.bytes;
+  }
+
+  std::vector<ranked_folder> all_;
+  const folder_bounds& bounds_;
+  disk_capacity disk_;
+  std::vector<attempt_key>& removed_;
+};
+
 } // namespace
+
+uint64_t target_free_bytes(const folder_bounds& bounds,
+                           const disk_capacity& disk) {
+  return std::max(bounds.reserve_bytes,
+                  std::min(disk.size_bytes / 10, uint64_t{10} << 30));
+}
 
 std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
                                            const folder_bounds& bounds,
                                            disk_capacity disk, int64_t now_ms) {
   std::vector<attempt_key> out;
-  auto remove_if = [&](const kept_folder& x, bool must_go) {
-    if (must_go) {
-      out.push_back(x.key);
-      disk.free_bytes += x.bytes;
-    }
-    return must_go;
-  };
   std::erase_if(xs, [&](auto& x) {
     auto keep
       = x.has_succeeded ? std::min(bounds.keep, keep_successes) : bounds.keep;
-    return remove_if(x, now_ms - x.ended_ms > keep.count());
+    if (now_ms - x.ended_ms <= keep.count())
+      return false;
+    out.push_back(x.key);
+    disk.free_bytes += x.bytes;
+    return true;
   });
   constexpr int64_t unsaved_work_ms = 3'600'000;
   for (auto& x : xs)
     x.has_outputs
       |= x.has_unsaved_work && now_ms - x.ended_ms < unsaved_work_ms;
-  auto all = in_removal_order(std::move(xs));
-  auto count = all.size();
-  size_t plain = 0;
-  uint64_t bytes = 0;
-  for (auto& [rank, x] : all)
-    if (rank != worth::with_outputs) {
-      ++plain;
-      bytes += x.bytes;
-    }
-  auto wanted_free = target_free_bytes(bounds, disk);
-  if (auto needed = bounds.reserve_bytes + bounds.wanted_bytes;
-      disk.free_bytes + bytes >= needed)
-    wanted_free = std::max(wanted_free, needed);
-  for (auto& [rank, x] : all) {
-    auto needs_space
-      = rank == worth::with_outputs
-          ? disk.free_bytes < bounds.reserve_bytes
-          : disk.free_bytes < wanted_free || bounds.max_bytes == 0
-              || (bytes > bounds.max_bytes && (plain > 1 || x.has_succeeded));
-    if (!remove_if(x, needs_space || count > bounds.max_count))
-      break;
-    --count;
-    if (rank != worth::with_outputs) {
-      --plain;
-      bytes -= x.bytes;
-    }
-  }
+  folder_pruning pruning{std::move(xs), bounds, std::move(disk), out};
+  pruning.limit_total_size();
+  pruning.limit_count();
+  pruning.free_disk_space();
+  pruning.make_room_for_inputs();
   return out;
 }
 

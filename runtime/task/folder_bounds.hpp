@@ -4,10 +4,12 @@
 #pragma once
 
 #include "runtime/task/attempt_key.hpp"
+#include "runtime/task/eviction_queue.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace coppice {
@@ -42,16 +44,26 @@ struct kept_folder {
   /// The attempt has succeeded, and left files that are not outputs. Such a
   /// folder is kept for at most a day.
   bool has_succeeded = false;
+
+  /// See `disk_user_of`.
+  std::string user{};
 };
 
 struct disk_capacity {
   uint64_t size_bytes = 0;
   uint64_t free_bytes = 0;
+  /// What running attempts use. Needed only below `target_free_bytes`.
+  bytes_by_user running{};
 };
 
-/// Returns the folders to remove. To free space, folders of successful attempts
-/// go first, then those whose task has a later folder, and last each task's
-/// latest folder with outputs. Within each group, the oldest goes first.
+/// Returns the free space that running commands should have.
+uint64_t target_free_bytes(const folder_bounds& bounds,
+                           const disk_capacity& disk);
+
+/// Returns the folders to remove. Space is freed at the cost of the largest
+/// user. That user's folders of successful attempts go first, then those whose
+/// task has a later folder, and last each task's latest folder with outputs.
+/// Within each group, the oldest goes first.
 std::vector<attempt_key> folders_to_remove(std::vector<kept_folder> xs,
                                            const folder_bounds& bounds,
                                            disk_capacity disk, int64_t now_ms);

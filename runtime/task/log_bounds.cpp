@@ -3,8 +3,11 @@
 
 #include "runtime/task/log_bounds.hpp"
 
+#include "runtime/task/eviction_queue.hpp"
+
 #include <algorithm>
 #include <tuple>
+#include <utility>
 
 namespace coppice {
 
@@ -13,18 +16,26 @@ std::vector<kept_log> beyond_bounds(std::vector<kept_log> xs,
   std::sort(xs.begin(), xs.end(), [](const kept_log& a, const kept_log& b) {
     return std::tie(a.ended_ms, a.key) < std::tie(b.ended_ms, b.key);
   });
-  // Latest first: whatever is older than a log that must go, goes as well.
+  std::vector<bool> is_beyond(xs.size());
+  eviction_queue<kept_log> queue;
   uint64_t total = 0;
-  auto kept = xs.rbegin();
-  for (; kept != xs.rend(); ++kept) {
-    total += kept->bytes;
-    auto too_old = now_ms - kept->ended_ms > bounds.keep.count();
-    auto too_much = total > bounds.max_bytes && kept != xs.rbegin();
-    if (too_old || too_much)
-      break;
+  for (size_t i = 0; i < xs.size(); ++i) {
+    is_beyond[i] = now_ms - xs[i].ended_ms > bounds.keep.count();
+    if (!is_beyond[i]) {
+      queue.add(xs[i].user, xs[i], xs[i].bytes);
+      total += xs[i].bytes;
+    }
   }
-  xs.erase(kept.base(), xs.end());
-  return xs;
+  while (total > bounds.max_bytes) {
+    auto* x = queue.pop();
+    total -= x->bytes;
+    is_beyond[static_cast<size_t>(x - xs.data())] = x != &xs.back();
+  }
+  std::vector<kept_log> out;
+  for (size_t i = 0; i < xs.size(); ++i)
+    if (is_beyond[i])
+      out.push_back(std::move(xs[i]));
+  return out;
 }
 
 } // namespace coppice

@@ -7,6 +7,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 namespace coppice {
@@ -26,11 +27,14 @@ struct kept_log {
   uint64_t bytes = 0;
   /// End of the attempt, Unix time in milliseconds.
   int64_t ended_ms = 0;
+  /// See `disk_user_of`.
+  std::string user{};
 
   friend bool operator==(const kept_log&, const kept_log&) = default;
 };
 
-/// Returns the logs that are beyond *bounds*, oldest first.
+/// Returns the logs that are beyond *bounds*, oldest first. To save space, the
+/// oldest logs of the largest user go.
 std::vector<kept_log> beyond_bounds(std::vector<kept_log> xs,
                                     const log_bounds& bounds, int64_t now_ms);
 

@@ -63,6 +63,7 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.exclusive = kind->second.exclusive();
   x.adoptable = can_adopt && x.is_command() && !x.exclusive
                 && !x.spec->exec().ends_with_node();
+  x.owner = what.owner();
   x.may_regenerate = what.may_regenerate();
   x.reusable_from
     = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
@@ -222,6 +223,7 @@ void attempt_runner::start(worker_step& step, const worker_attempt& x,
                            worker_actions::start_run what) {
   what.key = x.key;
   what.spec = x.spec;
+  what.owner = x.owner;
   what.is_exclusive = x.exclusive;
   // Both came with the same format.
   what.saves_failures = options_.limits.are_delegated();
@@ -252,6 +254,7 @@ void attempt_runner::adopt(worker_step& step,
     auto& x = attempts_.try_emplace(key, key).first->second;
     x.enter(attempt_phase::running);
     x.spec = std::make_shared<proto::TaskSpec>(command.note.spec());
+    x.owner = command.note.owner();
     x.booked = command.booked();
     x.adoptable = true;
     restore_limit(x);
@@ -274,6 +277,7 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
   proto::AttemptNote out;
   out.set_cluster(options_.cluster);
   out.set_shard(options_.shard);
+  out.set_owner(x.owner);
   assign_ref(*out.mutable_ref(), x.key);
   out.set_resumed_bytes(x.checkpoints.resumed_bytes());
   out.set_may_regenerate(x.may_regenerate);

@@ -129,6 +129,8 @@ public:
   /// Attempts with a lower number began before the last change of the task.
   uint32_t unchanged_from = 0;
   std::shared_ptr<const proto::TaskSpec> spec;
+  /// See `Assignment`.
+  std::string owner;
   bool exclusive = false;
   /// The launcher keeps its command for the next incarnation.
   bool adoptable = false;

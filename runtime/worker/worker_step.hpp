@@ -57,6 +57,8 @@ struct start_run {
   bool is_adopted = false;
   /// Why the earlier incarnation told the command to stop, if it did.
   proto::Reason stop = proto::REASON_UNSPECIFIED;
+  /// See `Assignment`.
+  std::string owner{};
 };
 
 struct stop_run {

@@ -51,6 +51,12 @@ void put_format(table_view& view, uint32_t x);
 std::optional<proto::TaskRow> get_task(const table_view& view,
                                        const task_id& id);
 
+/// Returns the owner of a task; empty if there is none.
+inline std::string get_owner(const table_view& view, const task_id& id) {
+  auto row = get_task(view, id);
+  return row ? row->owner() : "";
+}
+
 void put_task(table_view& view, const task_id& id, const proto::TaskRow& x);
 
 /// Returns the encoded `TaskSpec`. A piece has none, unless it was changed.

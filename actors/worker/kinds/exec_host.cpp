@@ -120,6 +120,9 @@ void exec_host_state::on_start(start_exec& what) {
   attempts.try_emplace(id, std::move(what), options);
   handle(id, [&](exec_attempt& x) {
     schedule_tick_by(x.look_at = step.now + min_output_check_interval);
+    options.active->add(
+      x.start.folder,
+      {disk_user_of(x.start.owner, x.start.key.task), x.start.log_file, id});
     x.steps.on_start(step);
     if (!x.start.is_adopted || !x.start.note)
       return;

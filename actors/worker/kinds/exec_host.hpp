@@ -7,6 +7,7 @@
 #include "actors/observed.hpp"
 #include "actors/worker/attach/attach_host.hpp"
 #include "actors/worker/command_inspection.hpp"
+#include "actors/worker/disk_users.hpp"
 #include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
@@ -198,6 +199,7 @@ struct exec_host_options {
   std::shared_ptr<transfer_warnings> troubles
     = std::make_shared<transfer_warnings>();
   std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
+  std::shared_ptr<active_folders> active = std::make_shared<active_folders>();
 };
 
 /// Returns the starter for attempts of the kind "exec".

@@ -95,4 +95,30 @@ CAF_TEST(age and number limit all folders) {
   CAF_CHECK(removed() == "1.1 2.1 ");
 }
 
+CAF_TEST(the largest user pays for the budget and for the count) {
+  for (uint64_t task = 1; task <= 4; ++task) {
+    add(task, 1, task == 1 ? 5 : 60);
+    all.back().user = task == 1 ? "ann" : "bo";
+  }
+  CAF_CHECK(removed() == "2.1 3.1 ");
+  bounds.max_bytes = 10; // The latest folder does not count.
+  CAF_CHECK(removed() == "2.1 3.1 ");
+  bounds = {1h, 1'000, 50, 3};
+  CAF_CHECK(removed() == "2.1 ");
+}
+
+CAF_TEST(nobody loses a folder for the running attempt of a larger user) {
+  add(1, 1, 20);
+  all.back().user = "ann";
+  add(2, 1, 10);
+  all.back().user = "bo";
+  disk = {10'000, 40, {{"bo", 9'000}}};
+  CAF_CHECK(removed() == "2.1 ");
+  bounds.wanted_bytes = 20;
+  CAF_CHECK(removed() == "2.1 1.1 ");
+  bounds.wanted_bytes = 0;
+  disk.running.clear();
+  CAF_CHECK(removed() == "1.1 2.1 ");
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

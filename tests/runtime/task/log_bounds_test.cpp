@@ -58,3 +58,13 @@ CAF_TEST(the latest stays whatever its size) {
 CAF_TEST(a clock that went back makes nothing old) {
   CAF_CHECK(gone({make(1, 5, -500)}, log_bounds{100ms, 10}).empty());
 }
+
+CAF_TEST(the oldest logs of the largest user go) {
+  std::vector all{make(1, 10, 5), make(2, 40, 4), make(3, 40, 3),
+                  make(4, 10, 2), make(5, 40, 1)};
+  for (auto& x : all)
+    x.user = x.bytes == 10 ? "ann" : "bo";
+  CAF_CHECK(gone(all, {100ms, 100}) == (numbers{2}));
+  CAF_CHECK(gone(all, {100ms, 20}) == (numbers{2, 3}));
+  CAF_CHECK(gone(all, {100ms, 10}) == (numbers{1, 2, 3}));
+}

@@ -1,0 +1,119 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "actors/worker/disk_users.hpp"
+
+#include "actors/worker/temporary_folder.hpp"
+#include "runtime/os/folder_walk.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <ctime>
+#include <tuple>
+#include <utility>
+
+namespace coppice {
+
+namespace fs = std::filesystem;
+
+namespace {
+
+/// A symbolic link whose target is the name, because that takes no disk block.
+constexpr auto user_mark = ".coppice-user";
+
+int64_t to_nanoseconds(const timespec& x) {
+  return int64_t{x.tv_sec} * 1'000'000'000 + x.tv_nsec;
+}
+
+} // namespace
+
+void mark_user(const fs::path& folder, const std::string& user) {
+  // Without the mark, the files count by their product.
+  if (!user.empty())
+    std::ignore = ::symlink(user.c_str(), (folder / user_mark).c_str());
+}
+
+void remove_user_mark(const fs::path& folder) {
+  ::unlink((folder / user_mark).c_str());
+}
+
+std::string marked_user(const fs::path& folder, const task_id& task) {
+  std::error_code ignored;
+  return disk_user_of(fs::read_symlink(folder / user_mark, ignored), task);
+}
+
+void active_folders::add(const fs::path& folder, entry x) {
+  entries_.with([&](auto& all) { all[folder.native()] = std::move(x); });
+}
+
+void active_folders::set_start(const fs::path& folder, int64_t at_ns) {
+  entries_.with([&](auto& all) {
+    if (auto i = all.find(folder.native()); i != all.end())
+      i->second.started_ns = at_ns;
+  });
+}
+
+std::string active_folders::user_of(const fs::path& folder) {
+  return entries_.with([&](auto& all) {
+    auto i = all.find(folder.native());
+    return i == all.end() ? std::string{} : i->second.user;
+  });
+}
+
+void active_folders::remove(const fs::path& folder) {
+  entries_.with([&](auto& all) { all.erase(folder.native()); });
+}
+
+void active_folders::while_not_measuring(const std::function<void()>& move) {
+  const std::lock_guard guard{measuring_};
+  move();
+}
+
+disk_reading active_folders::measure(const fs::path& disk, int pause_factor) {
+  const std::lock_guard guard{measuring_};
+  auto began = std::chrono::steady_clock::now();
+  if (began < last_at_ + pause_factor * last_.took)
+    return last_;
+  last_ = {free_bytes_in(disk)};
+  for (auto& [folder, x] : entries_.with(std::identity{}))
+    last_.attempts.push_back(measure_attempt(folder, x));
+  // Files that were removed meanwhile are missing from the sizes.
+  last_.free_bytes = std::max(last_.free_bytes, free_bytes_in(disk));
+  last_at_ = std::chrono::steady_clock::now();
+  last_.took = last_at_ - began;
+  return last_;
+}
+
+int64_t file_time_ns() {
+  timespec now{};
+  ::clock_gettime(CLOCK_REALTIME_COARSE, &now);
+  return to_nanoseconds(now);
+}
+
+attempt_size measure_attempt(const fs::path& folder,
+                             const active_folders::entry& x) {
+  attempt_size out{x.user, x.launch_id};
+  struct stat top {};
+  if (::stat(folder.c_str(), &top) != 0)
+    return out;
+  auto add = [&](const fs::path&, const struct stat& info, int) {
+    if (info.st_dev != top.st_dev)
+      return;
+    auto bytes
+      = static_cast<uint64_t>(std::max<int64_t>(info.st_blocks, 8)) * 512;
+    out.bytes += bytes;
+    // Not the modification time, which tar and rsync set back.
+    if (to_nanoseconds(info.st_ctim) > x.started_ns)
+      out.written_bytes += bytes;
+  };
+  for_each_below(temporary_folder_of(folder), add);
+  out.temporary_bytes = out.bytes;
+  for_each_below(folder, add);
+  if (struct stat info{}; ::stat(x.log_file.c_str(), &info) == 0)
+    add(x.log_file, info, 0);
+  return out;
+}
+
+} // namespace coppice
