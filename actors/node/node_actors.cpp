@@ -364,6 +364,10 @@ private:
     options.disk = disk_;
     options.files = files_;
     options.room = work_disk_of(config_, files_);
+    options.has_other_disk_users = [this] {
+      return !services_->empty()
+             || (config_.node.roles.manager && has_one_disk(config_));
+    };
     options.environments = environments_;
     options.holds_exits = !config_.fleet().empty();
     options.commands.reporter

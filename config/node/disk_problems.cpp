@@ -80,6 +80,10 @@ std::string describe_disk_use(const fs::path& dir, uint64_t used_bytes) {
   return to_valid_utf8(out);
 }
 
+bool has_one_disk(const node_config& x) {
+  return device_of(x.attempts_folder()) == device_of(x.data.dir);
+}
+
 std::vector<std::string> disk_problems(const node_config& x) {
   if (!is_data_folder(x.data.dir))
     return {"its data folder '" + x.data.dir.string()
@@ -99,9 +103,8 @@ std::vector<std::string> disk_problems(const node_config& x) {
                     + describe_disk_use(dir, disk.capacity - disk.free));
   };
   check("data", x.data.dir, x.node.roles.manager);
-  if (auto work = x.attempts_folder();
-      x.node.roles.worker && device_of(work) != device_of(x.data.dir))
-    check("work", work, false);
+  if (x.node.roles.worker && !has_one_disk(x))
+    check("work", x.attempts_folder(), false);
   return out;
 }
 

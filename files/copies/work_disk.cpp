@@ -71,6 +71,12 @@ uint64_t work_disk::tend() {
   return wanted;
 }
 
+void work_disk::clear_caches(uint64_t bytes) {
+  make_room(bytes);
+  if (readonly_inputs_)
+    readonly_inputs_->prune(bytes);
+}
+
 uint64_t work_disk::min_refused_bytes() {
   std::lock_guard guard{lock_};
   return refused_.empty() ? 0

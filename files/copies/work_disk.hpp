@@ -41,6 +41,17 @@ public:
   /// @returns The smallest size that a waiting attempt needs; 0 if none waits.
   uint64_t tend();
 
+  /// Removes the same until *bytes* are free above the reserve.
+  void clear_caches(uint64_t bytes);
+
+  const std::filesystem::path& dir() const {
+    return dir_;
+  }
+
+  uint64_t reserve_bytes() const {
+    return limits_.reserve_bytes;
+  }
+
   std::shared_ptr<recent_files> recent() const {
     return cache_->recent;
   }

@@ -51,8 +51,8 @@ std::string describe_failure(const proto::Attempt& x) {
   std::ranges::replace(out, '_', ' ');
   if (message.ends_with(address_space_hint))
     out += " under --memory (try --ram)";
-  if (message.ends_with(filled_disk_hint))
-    out += filled_disk_hint;
+  if (auto at = message.rfind(filled_disk_hint); at != std::string::npos)
+    out += message.substr(at);
   return out + (x.out_of_memory() ? ", out of memory" : "");
 }
 

@@ -16,6 +16,13 @@ namespace coppice {
 inline constexpr std::string_view filled_disk_hint
   = "; it has filled the disk of its node";
 
+/// May follow that suffix, or the message of a `filled_disk_code`.
+inline constexpr std::string_view removed_folder_hint
+  = "; its folder was removed";
+
+/// Error code of a command that its node has stopped for filling the disk.
+inline constexpr std::string_view filled_disk_code = "filled_disk";
+
 /// Returns what ended an attempt: "exit 1", or the message of its error.
 std::string describe_failure(const proto::Attempt& x);
 

@@ -4,6 +4,7 @@
 #include "runtime/lease/judgement.hpp"
 
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/lease/cause.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/utf8.hpp"
@@ -131,7 +132,7 @@ node_evidence evidence_of(const item_type& x) {
   auto by_itself = x.reason() == proto::REASON_UNSPECIFIED
                    || x.reason() == proto::ATTEMPT_FAILED;
   return x.outcome() == proto::FAILED && by_itself && x.started()
-             && !x.is_disk_full()
+             && !x.is_disk_full() && x.error().code() != filled_disk_code
            ? node_evidence::bad
            : node_evidence::nothing;
 }

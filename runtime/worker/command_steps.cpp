@@ -7,6 +7,7 @@
 
 #include "runtime/invariant.hpp"
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/lease/cause.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/retry_policy.hpp"
@@ -150,6 +151,14 @@ void command_steps::on_checkpoint_named(command_step& step, bool is_replay) {
   advance(step);
 }
 
+void command_steps::on_fills_disk(command_step& step, std::string why) {
+  if (phase_ != command_phase::running || !filled_disk_message_.empty())
+    return;
+  filled_disk_message_ = std::move(why);
+  is_disk_full_ = true;
+  step.add(command_actions::stop_process{std::chrono::milliseconds{0}, stop_});
+}
+
 void command_steps::on_tick(command_step& step) {
   // A node that stops may ask for a checkpoint before it hears of the exit.
   if (held_exit_ && step.now >= held_exit_->held_until)
@@ -193,6 +202,13 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   // Either the command itself was killed, or a process that it waited for.
   if (exit.saw_oom_kill && end_.exit_status() == 128 + SIGKILL)
     end_.set_out_of_memory(true);
+  if (!filled_disk_message_.empty() && !is_stopped()) {
+    auto killed = failed(std::string{filled_disk_code}, filled_disk_message_);
+    killed.set_exit_status(128 + SIGKILL);
+    killed.set_peak_memory_bytes(end_.peak_memory_bytes());
+    killed.set_cpu_ms(end_.cpu_ms());
+    end_ = std::move(killed);
+  }
   if (exit.how.is_unstopped() && stop_ == proto::ATTEMPT_TIMEOUT) {
     stop_ = proto::REASON_UNSPECIFIED;
     is_killed_ = false;

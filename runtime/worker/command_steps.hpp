@@ -107,6 +107,10 @@ public:
     is_disk_full_ = true;
   }
 
+  /// Kills the process, because it is filling the disk. That is a failure.
+  /// @param why The message of the attempt's error.
+  void on_fills_disk(command_step& step, std::string why);
+
   /// Handles the result of the action `poll_files`.
   /// @param busy The restart files that have changed or are open for writing.
   void on_files_polled(command_step& step,
@@ -295,6 +299,9 @@ private:
   /// The process has ended without being killed.
   bool is_orderly_ = false;
   bool is_disk_full_ = false;
+
+  /// Set if the process was killed for filling the disk.
+  std::string filled_disk_message_;
 
   command_phase phase_ = command_phase::fetching;
 

@@ -107,11 +107,6 @@ public:
     return shutdown_.has_value();
   }
 
-  /// Returns the highest number of shards that a manager has named.
-  uint32_t shards() const {
-    return shards_;
-  }
-
   std::chrono::milliseconds tick_interval() const;
 
 private:

@@ -4,6 +4,7 @@
 #include "actors/worker/kinds/exec_host.hpp"
 
 #include "actors/worker/kinds/oom_kills.hpp"
+#include "files/copies/work_disk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -193,6 +194,7 @@ void exec_host_state::on_tick() {
   }
   if (now >= measure_at)
     measure();
+  check_space();
   if (!suspect_folder.empty() && !probe_disk())
     first = std::min<time_point>(first, now + 1s);
   if (!attempts.empty())
@@ -210,6 +212,8 @@ exec_attempt* exec_host_state::find(uint64_t id) {
 void exec_host_state::started(exec_attempt& x,
                               const proto::CommandStarted& how) {
   x.process = how;
+  if (x.start.is_adopted)
+    options.active->set_start(x.start.folder, how.at_ms() * 1'000'000);
   begin_usage(x);
   x.steps.on_started(step, how.at_ms(), how.warned_after_ms());
   if (how.peak_bytes() > 0)
@@ -282,6 +286,8 @@ exec_host_actor::behavior_type
 exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
           exec_host_options options) {
   self->state.options = std::move(options);
+  if (auto& room = self->state.options.room)
+    self->state.space.guard = disk_guard{room->reserve_bytes()};
   self->tell = [self] {
     return std::to_string(self->state.attempts.size()) + " commands";
   };
@@ -341,6 +347,7 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
       });
     },
     [st](const memory_read& x) { st->on_memory_read(x); },
+    [st](const space_read& x) { st->on_space_read(x.reading); },
     [st](caf::tick_atom) { st->on_tick(); },
   };
 }

@@ -26,6 +26,7 @@
 #include "runtime/os/spare_threads.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/task/disk_guard.hpp"
 #include "runtime/task/leak_watch.hpp"
 #include "runtime/task/usage_track.hpp"
 #include "runtime/text/task_token.hpp"
@@ -97,6 +98,11 @@ struct memory_read {
   memory_meter::reading reading;
 };
 
+/// Sent by the thread that has measured the folders of the attempts.
+struct space_read {
+  disk_reading reading;
+};
+
 /// A status update from the thread of a running transfer.
 struct transfer_update {
   uint64_t id = 0;
@@ -161,7 +167,7 @@ using exec_host_actor = launch_observer::extend<
   caf::reacts_to<memory_read>, caf::reacts_to<transfer_update>,
   caf::reacts_to<transfer_done>, caf::reacts_to<hold_command>,
   caf::reacts_to<fit_checked>, caf::reacts_to<files_polled>,
-  caf::reacts_to<renumber_command>,
+  caf::reacts_to<renumber_command>, caf::reacts_to<space_read>,
   caf::replies_to<inspect_command>::with<proto::Reply>,
   caf::reacts_to<caf::tick_atom>>;
 
@@ -200,6 +206,8 @@ struct exec_host_options {
     = std::make_shared<transfer_warnings>();
   std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
   std::shared_ptr<active_folders> active = std::make_shared<active_folders>();
+  /// Returns whether a manager or a service uses the disk of the attempts.
+  std::function<bool()> has_other_disk_users = [] { return false; };
 };
 
 /// Returns the starter for attempts of the kind "exec".
@@ -244,6 +252,8 @@ struct exec_attempt {
   uint64_t oom_kills = 0;
   /// Free disk space before the command started; 0 if it was adopted.
   uint64_t free_bytes_at_start = 0;
+  /// The size of its `TMPDIR` when it was found to fill the disk.
+  uint64_t temporary_bytes = 0;
 
   /// The command's process; the pid is 0 until it has started. Its peak memory
   /// is kept up to date.
@@ -296,6 +306,16 @@ bool has_full_disk(const exec_attempt& x);
 
 /// Adds a note to the output of a command.
 void note_in_log(const exec_attempt& x, std::string_view text);
+
+/// What the EXEC_HOST knows about the free space on the disk of the attempts.
+struct space_watch {
+  disk_guard guard;
+  /// The free space at the last measurement of the folders.
+  uint64_t free_bytes = UINT64_MAX;
+  /// When to measure them again, even if there is enough space.
+  caf::actor_clock::time_point measure_at{};
+  bool is_measuring = false;
+};
 
 /// The state of the EXEC_HOST.
 struct exec_host_state {
@@ -379,6 +399,24 @@ struct exec_host_state {
   /// need a regeneration.
   static bool needs_frequent_measuring(const exec_attempt& x);
 
+  // -- disk space (exec_host_space.cpp) ---------------------------------------
+
+  /// Records that the command of *x* is about to start.
+  void begin_watching_space(const exec_attempt& x);
+
+  /// Starts measuring the folders of all attempts, if that is due. Removes
+  /// caches first if space is short.
+  void check_space();
+
+  void on_space_read(const disk_reading& read);
+
+  /// Returns whether a full disk would harm more than one attempt.
+  bool is_disk_shared() const;
+
+  /// Frees the space of an attempt that has filled the disk. Its folder stays
+  /// if that is not needed.
+  void discard_files(exec_attempt& x, proto::FinishCommand::Item& end);
+
   // -- usage and sessions (exec_host_usage.cpp) -------------------------------
 
   caf::result<proto::Reply> on_inspect(inspect_command& x);
@@ -441,7 +479,8 @@ struct exec_host_state {
   /// If a failed command's disk is full, adds that to its *end*. Unless the
   /// command filled the disk itself, the node takes no more attempts until
   /// there is space again.
-  void check_disk_space(const exec_attempt& x, proto::FinishCommand::Item& end);
+  /// @returns Whether the command has filled the disk itself.
+  bool check_disk_space(exec_attempt& x, proto::FinishCommand::Item& end);
 
   /// Tries to write in `suspect_folder`, which it clears on success.
   result<> probe_disk();
@@ -481,6 +520,8 @@ struct exec_host_state {
   std::unordered_map<uint64_t, exec_attempt> attempts;
 
   command_step step;
+
+  space_watch space;
 
   spare_threads file_threads;
 
@@ -532,6 +573,7 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::want_checkpoint)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_refused)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::memory_read)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::space_read)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_update)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::transfer_done)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::hold_command)

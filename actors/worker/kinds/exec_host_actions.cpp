@@ -98,6 +98,7 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
                   + "; raise keeper.stop_timeout, or drain the node first");
   x.oom_kills = count_oom_kills_within(std::chrono::seconds{1});
   x.free_bytes_at_start = free_bytes_in(x.start.folder);
+  begin_watching_space(x);
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
@@ -232,8 +233,9 @@ void exec_host_state::clean_up(exec_attempt& x,
     say(x, run_wrote{x.output.read()});
   else if (x.start.tells_all_output)
     *end.mutable_output() = x.output.read();
-  if (!x.steps.is_stopped() && end.reason() == proto::ATTEMPT_FAILED)
-    check_disk_space(x, end);
+  auto has_filled_disk = !x.steps.is_stopped()
+                         && end.reason() == proto::ATTEMPT_FAILED
+                         && check_disk_space(x, end);
   *options.used_bytes -= x.used_bytes;
   if (attempts.size() == 1)
     *options.used_centicpus = 0;
@@ -241,6 +243,8 @@ void exec_host_state::clean_up(exec_attempt& x,
     update_transfer_warning(x);
     leave_stable_path(x.start.folder, x.has_strays);
   }
+  if (has_filled_disk && is_disk_shared())
+    discard_files(x, end);
   if (!options.room)
     return;
   options.room->release(x.start.folder);

@@ -8,14 +8,11 @@
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/lease/cause.hpp"
 #include "runtime/os/files.hpp"
-#include "runtime/os/folder_walk.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/worker/folder_rules.hpp"
 
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include <algorithm>
 #include <cstdint>
 #include <utility>
 
@@ -33,19 +30,6 @@ disk_usage usage_of_disk(const std::filesystem::path& folder) {
           x.f_files == 0 || x.f_favail > 0};
 }
 
-/// Returns the space that the folder and the log of an attempt take. Each file
-/// takes a block, so that very many empty ones count, too.
-uint64_t bytes_on_disk(const run_start& x) {
-  uint64_t out = 0;
-  auto add = [&](const struct stat& info) {
-    out += static_cast<uint64_t>(std::max<int64_t>(info.st_blocks, 8)) * 512;
-  };
-  for_each_below(x.folder, [&](auto&, auto& info, int) { add(info); });
-  if (struct stat info{}; ::stat(x.log_file.c_str(), &info) == 0)
-    add(info);
-  return out;
-}
-
 std::string describe_full_disk(const std::filesystem::path& folder) {
   return "the disk of '" + to_valid_utf8(folder.string()) + "' is full";
 }
@@ -56,22 +40,27 @@ bool has_full_disk(const exec_attempt& x) {
   return is_disk_full(usage_of_disk(x.start.folder));
 }
 
-void exec_host_state::check_disk_space(const exec_attempt& x,
+bool exec_host_state::check_disk_space(exec_attempt& x,
                                        proto::FinishCommand::Item& end) {
+  if (end.error().code() == filled_disk_code)
+    return true;
   auto folder = x.start.folder.parent_path().parent_path();
   auto disk = usage_of_disk(folder);
   if (!is_disk_full(disk) || end.out_of_memory())
-    return;
+    return false;
   auto& message = *end.mutable_error()->mutable_message();
-  if (has_filled_disk(disk, bytes_on_disk(x.start), x.free_bytes_at_start)) {
+  auto own = measure_attempt(x.start.folder, {"", x.start.log_file});
+  if (has_filled_disk(disk, own.bytes, x.free_bytes_at_start)) {
     message += filled_disk_hint;
-    return;
+    x.temporary_bytes = own.temporary_bytes;
+    return true;
   }
   message += "; " + describe_full_disk(folder);
   end.set_is_disk_full(true);
   suspect_folder = std::move(folder);
   if (!probe_disk())
     schedule_tick_by(self->clock().now() + std::chrono::seconds{1});
+  return false;
 }
 
 void exec_host_state::fail_start(exec_attempt& x,

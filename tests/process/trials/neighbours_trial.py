@@ -185,6 +185,42 @@ def check_shared_store(x):
     assert sum(path.stat().st_size for path in store.rglob("*")) >= 3 << 20
 
 
+def check_runaway_files(x):
+    """A command that fills the disk is stopped, and the work of others is not touched."""
+    go = x.folder.parent.parent / "go"
+    waiting = x.ask("run", "--attempts=1", "--", "sh", "-c", f"until [ -e {go} ]; do sleep 0.2; done",
+                    client="ann").strip()
+    eventually(lambda: x.task(waiting)["state"] == "RUNNING", "the start")
+    with open(x.folder / "filler", "wb") as filler:  # Not a task's file, and only just above the reserve.
+        os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(x.folder).free - (90 << 20))
+        x.shell("bo", "head -c 1M /dev/zero >small; sleep 1")
+    (x.folder / "filler").unlink()
+    model = x.run("run", "--wait", "--attempts=1", "--", "sh", "-c", "echo weights >model; false", client="ann")
+    for script in "while :; do head -c 8M /dev/zero >>file; sleep 0.1; done", "cat /dev/zero >file; sleep 600":
+        done = x.run("run", "--wait", "--attempts=2", "--", "sh", "-c", script, client="cy")
+        task = x.task(done.stdout.strip())
+        assert task["tries"] == 2 and "filling the disk" in task["cause"] and "was removed" in task["cause"], task
+    assert " model" in x.ask("files", model.stdout.strip(), "--attempt=last", client="ann")
+    go.touch()
+    x.ask("watch", waiting)
+
+
+def check_budgets(x):
+    """All shards share the budget for kept folders, and the largest user pays."""
+    def fail(who, size, *options):
+        script = f"head -c {size} /dev/zero >file; false"
+        return x.run("run", "--wait", "--attempts=1", *options, "--", "sh", "-c", script, client=who).stdout.strip()
+
+    def is_kept(task):
+        return x.run("files", task, "--attempt=last").returncode == 0
+
+    for shard, product in enumerate(("one", "two")):
+        x.ask("product", "bind", product, shard)
+    small, large = fail("ann", "3M"), [fail(who, "2M") for who in ("bo", "bo", "cy", "cy", "cy")]
+    eventually(lambda: sum(map(is_kept, large)) == 3, "the removal")
+    assert is_kept(small) and not is_kept(large[2])
+
+
 CHECKS = [
     check_rights_of_runs,
     check_flows_of_members,
@@ -192,6 +228,8 @@ CHECKS = [
     check_user_names,
     check_services_and_environments,
     check_shared_store,
+    check_runaway_files,
+    check_budgets,
 ]
 
 
@@ -212,7 +250,8 @@ def main():
         os.environ.update(PATH=f"{folder}:/usr/bin:/bin")
         try:
             with Lab(binary, disk / "cluster", 7400, "a", node_roles="manager,worker,gateway", worker_user="nobody",
-                     worker_slots=8, http_dashboard="none", storage_reserve="80MiB") as x:
+                     worker_slots=8, http_dashboard="none", storage_reserve="80MiB", cluster_shards=2,
+                     worker_folders_max="10MiB") as x:
                 x.found()
                 for who, rest in PEOPLE.items():
                     x.ask("tls", "join", x.first.address, x.invite("client", who, *rest), client=who)

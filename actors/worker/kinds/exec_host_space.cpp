@@ -1,0 +1,130 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// The part of the EXEC_HOST that keeps commands from filling the disk.
+
+#include "actors/worker/kinds/exec_host.hpp"
+#include "actors/worker/temporary_folder.hpp"
+#include "files/copies/work_disk.hpp"
+#include "runtime/lease/cause.hpp"
+#include "runtime/os/folder_walk.hpp"
+#include "runtime/os/log.hpp"
+#include "runtime/os/own_thread.hpp"
+#include "runtime/text/size_text.hpp"
+
+#include <caf/actor_cast.hpp>
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace coppice {
+
+namespace {
+
+/// Interval between measurements of the folders while there is enough space.
+constexpr std::chrono::steady_clock::duration calm_space_interval
+  = std::chrono::minutes{1};
+
+/// While space is short, the folders are measured again after such a change.
+constexpr uint64_t min_space_change_bytes = uint64_t{1} << 20;
+
+} // namespace
+
+void exec_host_state::begin_watching_space(const exec_attempt& x) {
+  options.active->set_start(x.start.folder, file_time_ns());
+  auto runs_already = [&](auto& y) {
+    return &y.second != &x && y.second.steps.phase() != command_phase::fetching;
+  };
+  if (space.is_measuring || std::ranges::any_of(attempts, runs_already))
+    return;
+  space.guard.reset(x.free_bytes_at_start);
+  space.measure_at = step.now + calm_space_interval;
+}
+
+void exec_host_state::check_space() {
+  if (!options.room || attempts.empty() || space.is_measuring)
+    return;
+  auto free = free_bytes_in(options.room->dir());
+  auto [low, high] = std::minmax(free, space.free_bytes);
+  auto is_short = free < space.guard.min_free_bytes();
+  if (step.now < space.measure_at
+      && (!is_short || high - low < min_space_change_bytes))
+    return;
+  space.is_measuring = true;
+  // Twice the margin, so that the next write does not make it short again.
+  auto wanted
+    = 2 * (space.guard.min_free_bytes() - options.room->reserve_bytes());
+  auto measure = [is_short, wanted, room = options.room,
+                  environments = options.environments, active = options.active,
+                  host = caf::actor_cast<exec_host_actor>(self)] {
+    if (is_short)
+      room->clear_caches(wanted);
+    if (is_short && environments)
+      environments->prune(wanted);
+    caf::anon_send(host, space_read{active->measure(room->dir(), 2)});
+  };
+  if (!options.threads || !run_in_own_thread(measure))
+    measure();
+}
+
+void exec_host_state::on_space_read(const disk_reading& read) {
+  space.is_measuring = false;
+  space.free_bytes = read.free_bytes;
+  space.measure_at
+    = self->clock().now() + std::max(calm_space_interval, 100 * read.took);
+  std::vector<disk_guard::command> running;
+  for (auto& y : read.attempts)
+    if (auto* x = find(y.launch_id);
+        x && x->steps.phase() == command_phase::running)
+      running.push_back({y.launch_id, y.user, y.written_bytes});
+  auto id = space.guard.find_culprit(read.free_bytes, running);
+  if (!id || !is_disk_shared())
+    return;
+  auto& size = *std::ranges::find(read.attempts, *id, &attempt_size::launch_id);
+  handle(*id, [&](exec_attempt& x) {
+    x.temporary_bytes = size.temporary_bytes;
+    x.steps.on_fills_disk(
+      step, "it was stopped because it was filling the disk of its node: it "
+            "had written "
+              + render_bytes(size.written_bytes) + ", and only "
+              + render_bytes(read.free_bytes) + " were left");
+  });
+}
+
+bool exec_host_state::is_disk_shared() const {
+  return attempts.size() > 1 || options.has_other_disk_users();
+}
+
+void exec_host_state::discard_files(exec_attempt& x,
+                                    proto::FinishCommand::Item& end) {
+  auto free = free_bytes_in(x.start.folder);
+  auto min_free = space.guard.min_free_bytes();
+  auto keeps_folder = free >= min_free || x.temporary_bytes >= min_free - free;
+  // The next incarnation removes what it finds there.
+  auto trash = x.start.folder.parent_path();
+  trash.replace_filename("attempts.old");
+  std::error_code err;
+  std::filesystem::create_directories(trash, err);
+  trash /= x.start.folder.filename();
+  if (!keeps_folder) {
+    log::warn("{} removes the folder of {}, which has filled the disk", name,
+              to_string(x.start.key));
+    end.mutable_error()->mutable_message()->append(removed_folder_hint);
+    options.active->add(trash, {options.active->user_of(x.start.folder)});
+    std::filesystem::rename(x.start.folder, trash, err);
+    if (err) // On a full disk, even that may fail.
+      remove_folder(x.start.folder);
+  }
+  // This does not wait until the end is durable, which needs disk space.
+  auto remove = [folder = x.start.folder, trash, active = options.active] {
+    remove_temporary_folder(folder);
+    remove_folder(trash);
+    active->remove(trash);
+  };
+  if (!options.threads || !run_in_own_thread(remove))
+    remove();
+}
+
+} // namespace coppice
