@@ -15,6 +15,7 @@
 #include "gateway/http/problem.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/http_bridge.hpp"
+#include "gateway/member_feeds.hpp"
 #include "gateway/metrics/access_line.hpp"
 #include "gateway/metrics/access_log.hpp"
 #include "gateway/metrics/metrics.hpp"
@@ -270,8 +271,7 @@ private:
     news.cluster = here.cluster;
     news_ = here.system.spawn(news_desk, news);
     here.hang("news_desk", caf::actor_cast<caf::actor>(news_));
-    news.role = proto::MEMBER;
-    member_news_ = here.system.spawn(news_desk, std::move(news));
+    member_news_ = here.system.spawn(member_feeds, std::move(news));
     here.hang("member_change_feed", caf::actor_cast<caf::actor>(member_news_));
     scrapes_
       = here.system.spawn(metrics_desk, metrics_desk_options{here.cluster});
@@ -426,9 +426,10 @@ private:
     auto operation = call.what->operation;
     if (what == api::own_news::changes) {
       auto may_go_on = access_check(call, std::move(who));
-      caf::anon_send(call.x.role == proto::MEMBER ? member_news_ : news_,
-                     std::make_shared<news_reader>(news_reader{
-                       std::move(to), std::move(may_go_on), operation}));
+      caf::anon_send(
+        call.x.role == proto::MEMBER ? member_news_ : news_desk_actor{news_},
+        std::make_shared<news_reader>(news_reader{
+          std::move(to), std::move(may_go_on), operation, call.x.by}));
       return;
     }
     auto is_scrape = what == api::own_news::metrics;
@@ -512,7 +513,7 @@ private:
   http_bridge_impl bridge_;
   news_desk_impl news_;
 
-  news_desk_impl member_news_;
+  news_desk_actor member_news_;
   metrics_desk_actor scrapes_;
   request_forwarder_impl routes_;
   /// Others lock it only briefly.

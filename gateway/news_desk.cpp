@@ -11,6 +11,8 @@
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
+#include <algorithm>
+#include <bit>
 #include <utility>
 #include <vector>
 
@@ -21,12 +23,20 @@ namespace {
 /// Number of points in the small plots of a list.
 constexpr uint32_t small_plot = 40;
 
+/// Rounds *x* down by less than 1 %.
+uint64_t keep_leading_bits(uint64_t x) {
+  auto dropped = std::max(static_cast<int>(std::bit_width(x)) - 8, 0);
+  return x >> dropped << dropped;
+}
+
 /// Leaves out what changes all the time and nobody reads.
 proto::NodesReply calm(proto::NodesReply x) {
   for (auto& node : *x.mutable_nodes()) {
     node.clear_heard_ms();
     node.clear_suspicion();
-    node.clear_disk();
+    if (node.has_disk())
+      node.mutable_disk()->set_free_bytes(
+        keep_leading_bits(node.disk().free_bytes()));
   }
   return x;
 }
@@ -110,6 +120,7 @@ void news_desk_state::ask(const proto::Request& x,
   };
   auto request = x;
   request.set_role(options.role);
+  request.set_by(options.by);
   self->request(options.cluster, options.patience, std::move(request))
     .then(answered, [answered](const caf::error& why) {
       answered(refusal(to_error(lost_read(why))));

@@ -30,6 +30,8 @@ struct news_reader {
   /// Returns whether the client may continue: its token may be revoked.
   std::function<bool()> may_go_on;
   std::string_view operation;
+  /// See `Request.by`.
+  std::string by{};
 };
 
 using news_reader_ptr = std::shared_ptr<news_reader>;
@@ -56,8 +58,9 @@ struct news_desk_options {
   /// Data that is long or changes slowly is in one of this many looks.
   uint32_t seldom = 10;
 
-  /// With MEMBER, it gets only what all members may see.
+  /// As whom it asks the cluster; by default, as the node.
   proto::TokenRole role = proto::TOKEN_ROLE_UNKNOWN;
+  std::string by{};
 };
 
 /// The state of NEWS_DESK. While there are readers, it looks at the cluster

@@ -55,7 +55,8 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
                                               : 0);
     });
   auto caller = person_named_by(x.by());
-  // The gateway sends anonymous requests for data that all members may see.
+  // An older gateway sends anonymous requests for data that all members may
+  // see.
   if (x.role() == proto::MEMBER && !caller.is_member() && !x.by().empty()
       && options.is_manager)
     return reply_with_refusal(

@@ -209,6 +209,7 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
     note_idle_tasks(book, wall_clock_ms(), out);
     warn_of_futile_restarts(view, state_now(), out);
     note_continuing_tasks(view, book.select([](auto&) { return true; }), out);
+    name_products(view, out);
     if (x.by_product())
       count_products(view, state_now(), out);
     return ok();

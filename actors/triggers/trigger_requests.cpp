@@ -21,6 +21,7 @@
 #include "storage/rows/last_run_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -113,31 +114,54 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
 
 /// Names the triggers whose last run failed or was missed, unless they are
 /// paused.
-void add_failed_triggers(const table_view& view, int64_t now,
-                         proto::TriggersReply& out) {
+/// @param product Only those of this product; empty: all.
+void add_failed_triggers(const table_view& view, const std::string& product,
+                         int64_t now, proto::TriggersReply& out) {
   size_t count = 0;
   size_t skipping = 0;
+  auto add = [&](proto::Concern x) {
+    x.set_product(product);
+    *out.add_concerns() = std::move(x);
+  };
   for_each_last_firing(view, [&](const proto::LastRun& x) {
+    if (!product.empty() && product_of_flow(x.trigger()) != product)
+      return;
     if (auto row = skips_for_long(x.skipped()) ? get_trigger(view, x.trigger())
                                                : std::nullopt;
         row && !row->paused() && ++skipping <= most_failed_triggers)
-      *out.add_concerns() = concern_of_skips(x);
+      add(concern_of_skips(x));
     auto row
       = needs_attention(x) ? get_trigger(view, x.trigger()) : std::nullopt;
     if (!row || row->paused() || ++count > most_failed_triggers)
       return;
     auto zone = time_zone::find(trigger_in(*row).schedule().zone());
-    *out.add_concerns() = concern_of(x, zone ? zone.value() : time_zone{}, now);
+    add(concern_of(x, zone ? zone.value() : time_zone{}, now));
   });
   if (count <= most_failed_triggers)
     return;
-  auto& rest = *out.add_concerns();
+  proto::Concern rest;
   rest.set_weight(proto::Concern::WARNING);
   rest.set_text("the last run of "
                 + std::to_string(count - most_failed_triggers)
                 + " more triggers failed or was missed");
   rest.set_hint("coppice trigger list");
   rest.set_about("/v1/triggers");
+  add(std::move(rest));
+}
+
+/// Adds what is wrong with the triggers that the author of *asked* may see.
+void add_trigger_concerns(const table_view& view, const proto::Request& asked,
+                          const trigger_troubles& troubles, int64_t now,
+                          proto::TriggersReply& out) {
+  auto caller = get_person(view, owner_named_by(asked.by()));
+  if (!caller.is_member()) {
+    caller.clear_products();
+    caller.add_products("");
+  }
+  for (auto& product : caller.products()) {
+    troubles.add_concerns(now, out, product);
+    add_failed_triggers(view, product, now, out);
+  }
 }
 
 } // namespace
@@ -274,10 +298,8 @@ proto::Reply trigger_scheduler_state::list(const proto::Request& asked) const {
       auto limit
         = x.limit() == 0 ? max_listed : std::min(x.limit(), max_listed);
       auto next = all.all().upper_bound(x.after());
-      if (x.after().empty()) {
-        planner.troubles().add_concerns(now(), out);
-        add_failed_triggers(view, now(), out);
-      }
+      if (x.after().empty())
+        add_trigger_concerns(view, asked, planner.troubles(), now(), out);
       batch_room room{{limit, max_listed_bytes}};
       for (; next != all.all().end() && !room.is_full(); ++next) {
         if (auto row = get_trigger(view, next->first)) {

@@ -3,6 +3,8 @@
 
 #include "runtime/lease/live_task.hpp"
 
+#include "runtime/task/by_product.hpp"
+
 namespace coppice {
 
 namespace {
@@ -62,36 +64,35 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
 
 void note_idle_tasks(const lease_book& book, int64_t now_ms,
                      proto::CountsReply& out) {
-  auto all = book.select([&](auto& x) {
+  auto idle = book.select([&](auto& x) {
     return x.usage && x.transfer.empty()
            && x.usage->active_ms() <= now_ms - long_idle_ms;
   });
-  if (all.empty())
-    return;
-  auto id = to_string(all.front().task);
-  auto& x = *out.add_concerns();
-  x.set_weight(proto::Concern::NOTICE);
-  x.set_since_ms(book.find(all.front())->usage->active_ms());
-  x.set_text("task " + id + and_n_more_suffix(all)
-             + " has used no CPU and written nothing for over an hour");
-  x.set_hint("coppice task " + id);
-  x.set_about("/v1/tasks/" + id);
+  for (auto& [product, all] : group_by_product(idle)) {
+    auto id = to_string(all.front().task);
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::NOTICE);
+    x.set_since_ms(book.find(all.front())->usage->active_ms());
+    x.set_text("task " + id + and_n_more_suffix(all)
+               + " has used no CPU and written nothing for over an hour");
+    x.set_hint("coppice task " + id);
+    x.set_about("/v1/tasks/" + id);
+  }
 }
 
 void warn_of_unsaved(const lease_book& book, proto::CountsReply& out) {
-  auto all = book.unsaved();
-  if (all.empty())
-    return;
-  auto id = to_string(all.front().task);
-  auto& x = *out.add_concerns();
-  x.set_weight(proto::Concern::WARNING);
-  x.set_text("the last checkpoint of task " + id
-             + (all.size() > 1
-                  ? " and of " + std::to_string(all.size() - 1) + " more"
-                  : "")
-             + " was refused: " + book.find(all.front())->checkpoint_refused);
-  x.set_hint("coppice task " + id);
-  x.set_about("/v1/tasks/" + id);
+  for (auto& [product, all] : group_by_product(book.unsaved())) {
+    auto id = to_string(all.front().task);
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::WARNING);
+    x.set_text("the last checkpoint of task " + id
+               + (all.size() > 1
+                    ? " and of " + std::to_string(all.size() - 1) + " more"
+                    : "")
+               + " was refused: " + book.find(all.front())->checkpoint_refused);
+    x.set_hint("coppice task " + id);
+    x.set_about("/v1/tasks/" + id);
+  }
 }
 
 std::vector<attempt_key> count_parent_slots(const lease_book& book,

@@ -113,15 +113,16 @@ bool is_own_environment(const proto::PersonRow& member,
 /// Filters warnings, notes and events, which may quote anybody's failures.
 void censor_notes(const proto::PersonRow& member,
                   const std::set<std::string>& services, proto::Reply& x) {
-  if (x.has_counts())
-    keep_only(*x.mutable_counts()->mutable_concerns(), [&](auto& concern) {
-      return std::ranges::any_of(member.products(), [&](auto& product) {
-        return concern.product() == product
-               || concern.hint().ends_with(" --product " + product);
-      });
+  auto is_own = [&](const proto::Concern& concern) {
+    return std::ranges::any_of(member.products(), [&](auto& product) {
+      return concern.product() == product
+             || concern.hint().ends_with(" --product " + product);
     });
+  };
+  if (x.has_counts())
+    keep_only(*x.mutable_counts()->mutable_concerns(), is_own);
   if (x.has_triggers())
-    x.mutable_triggers()->clear_concerns();
+    keep_only(*x.mutable_triggers()->mutable_concerns(), is_own);
   if (x.has_regenerations()) {
     x.mutable_regenerations()->clear_counts();
     keep_only(*x.mutable_regenerations()->mutable_regenerations(),

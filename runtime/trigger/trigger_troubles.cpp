@@ -3,8 +3,11 @@
 
 #include "runtime/trigger/trigger_troubles.hpp"
 
+#include "runtime/flow/flow_start.hpp"
+
 #include <algorithm>
 #include <cstdlib>
+#include <utility>
 
 namespace coppice {
 
@@ -23,8 +26,13 @@ constexpr size_t max_listed_causes = 20;
 /// Groups triggers by what is wrong with them.
 class cause_list {
 public:
+  /// @param product Ignores the triggers of other products, unless it is empty.
+  explicit cause_list(std::string product) : product_(std::move(product)) {}
+
   void add(const trigger_troubles::complaint& x, int64_t since) {
     auto& [trigger, text] = x;
+    if (!product_.empty() && product_of_flow(trigger) != product_)
+      return;
     auto is_listed
       = causes_.size() < max_listed_causes || causes_.contains(text);
     auto& all = causes_[is_listed ? text : "has other problems"];
@@ -47,6 +55,7 @@ public:
       x.set_hint("coppice trigger "
                  + (more.empty() ? subcommand + all.first : "list"));
       x.set_about("/v1/triggers");
+      x.set_product(product_);
     }
   }
 
@@ -57,6 +66,8 @@ private:
     size_t count = 0;
     int64_t since = 0;
   };
+
+  std::string product_;
 
   std::map<std::string, triggers> causes_;
 };
@@ -150,9 +161,9 @@ void trigger_troubles::add_waits(proto::MirrorReply& out) const {
     }
 }
 
-void trigger_troubles::add_concerns(int64_t now,
-                                    proto::TriggersReply& out) const {
-  cause_list causes;
+void trigger_troubles::add_concerns(int64_t now, proto::TriggersReply& out,
+                                    const std::string& product) const {
+  cause_list causes{product};
   for (auto& [where, x] : waits_)
     if (is_current(where, x, now))
       causes.add({where.first, "waits: " + x.why}, x.since);

@@ -69,7 +69,9 @@ public:
   void add_waits(proto::MirrorReply& out) const;
 
   /// Adds a warning for each distinct problem, up to a limit.
-  void add_concerns(int64_t now, proto::TriggersReply& out) const;
+  /// @param product Only those of this product; empty: all.
+  void add_concerns(int64_t now, proto::TriggersReply& out,
+                    const std::string& product = {}) const;
 
 private:
   struct wait {

@@ -105,4 +105,11 @@ void note_only_parents(proto::CountsReply& out) {
       .set_product(child->product());
 }
 
+void name_products(const table_view& view, proto::CountsReply& out) {
+  for (auto& x : *out.mutable_concerns())
+    if (auto id = parse_task_id(x.about().substr(x.about().rfind('/') + 1)))
+      if (auto product = get_product(view, id.value().product))
+        x.set_product(product->name());
+}
+
 } // namespace coppice

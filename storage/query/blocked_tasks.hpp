@@ -26,4 +26,8 @@ void note_pools_of_parents(const table_view& view,
 /// Names a waiting task if all that run in the cluster are such parents.
 void note_only_parents(proto::CountsReply& out);
 
+/// Gives each concern about a task the product of that task, so that the
+/// product's members see it.
+void name_products(const table_view& view, proto::CountsReply& out);
+
 } // namespace coppice

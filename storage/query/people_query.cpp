@@ -145,6 +145,7 @@ void warn_of_waiting_parents(const table_view& view,
                  "and probably wait for them");
     x.set_hint("coppice tasks --state running --product " + product);
     x.set_about("/v1/tasks/" + child->first(0));
+    x.set_product(product);
   }
 }
 

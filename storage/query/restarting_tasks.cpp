@@ -3,6 +3,7 @@
 
 #include "storage/query/restarting_tasks.hpp"
 
+#include "runtime/task/by_product.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -62,27 +63,27 @@ std::string name_some_tasks(const std::vector<std::string>& ids) {
 void warn_of_futile_restarts(const table_view& view, int64_t now_ms,
                              proto::CountsReply& out) {
   constexpr task_id last{std::numeric_limits<uint32_t>::max(), 0, 0};
-  std::vector<std::pair<task_id, proto::TaskRow>> all;
+  std::vector<attempt_key> restarting;
   for (auto& id :
        get_listed(view, task_list::restarting, {}, last, max_restarting_rows))
     if (auto row = get_task(view, id);
         row && !row->paused() && !has_recovered(view, id, *row, now_ms))
-      all.emplace_back(id, std::move(*row));
-  if (all.empty())
-    return;
-  auto id = to_string(all.front().first);
-  auto& row = all.front().second;
-  auto& x = *out.add_concerns();
-  x.set_weight(proto::Concern::WARNING);
-  x.set_text(
-    "task " + id + " has restarted " + std::to_string(row.futile_restarts())
-    + " times in a row without saving progress; the last time, "
-    + describe(row.reason())
-    + (all.size() > 1
-         ? "; " + std::to_string(all.size() - 1) + " more tasks keep restarting"
-         : ""));
-  x.set_hint("coppice task " + id);
-  x.set_about("/v1/tasks/" + id);
+      restarting.push_back({id, row->attempt()});
+  for (auto& [product, all] : group_by_product(restarting)) {
+    auto id = to_string(all.front().task);
+    auto row = get_task(view, all.front().task).value_or(proto::TaskRow{});
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::WARNING);
+    x.set_text("task " + id + " has restarted "
+               + std::to_string(row.futile_restarts())
+               + " times in a row without saving progress; the last time, "
+               + describe(row.reason())
+               + (all.size() > 1 ? "; " + std::to_string(all.size() - 1)
+                                     + " more tasks keep restarting"
+                                 : ""));
+    x.set_hint("coppice task " + id);
+    x.set_about("/v1/tasks/" + id);
+  }
 }
 
 void note_continuing_tasks(const table_view& view,

@@ -221,6 +221,22 @@ def check_budgets(x):
     assert is_kept(small) and not is_kept(large[2])
 
 
+def check_status(x):
+    """`status` and the dashboard's feed tell members of their own failed triggers."""
+    def feed_names_trigger(who):
+        with x.open(who, "GET", "/v1/changes") as stream:
+            lines = iter(stream.readline, b"")
+            next(line for line in lines if line.startswith(b"event: status"))
+            return b"two/nightly failed" in next(lines)
+
+    x.ask("apply", "-", text='[trigger."two/nightly"]\non = "never"\nattempts = 1\ncommand = "false"', client="cy")
+    x.run("trigger", "fire", "two/nightly", "--wait", client="cy")
+    eventually(lambda: "two/nightly failed" in x.run("status", client="cy").stdout, "the warning")
+    assert x.run("status", "--check", client="cy").returncode == 1
+    assert "two/nightly" not in x.run("status", client="ann").stdout
+    assert [feed_names_trigger(who) for who in ("cy", "ann", "ada")] == [True, False, True]
+
+
 CHECKS = [
     check_rights_of_runs,
     check_flows_of_members,
@@ -230,6 +246,7 @@ CHECKS = [
     check_shared_store,
     check_runaway_files,
     check_budgets,
+    check_status,
 ]
 
 
