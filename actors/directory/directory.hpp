@@ -249,6 +249,8 @@ struct directory_state {
 
   proto::Reply people() const;
 
+  proto::Reply describe_caller(const proto::Request& x) const;
+
   void change_person(const lead_info& to, const proto::PersonCommand& x,
                      const reply_handler& f);
 

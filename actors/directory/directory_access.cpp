@@ -30,7 +30,7 @@ constexpr size_t max_trees_per_check = 1'000;
 /// Returns whether it matters who sent a request. Only then is a task token
 /// verified, which costs a query to a worker.
 bool depends_on_author(const proto::Request& x) {
-  return x.list().mine() || x.triggers().is_for_change()
+  return x.has_caller() || x.list().mine() || x.triggers().is_for_change()
          || x.flows().files_size() + x.flows().sources_size() > 0
          || (!changes_nothing(x) && !x.has_store_files()
              && !x.has_client_lease() && !x.has_lease_tasks()

@@ -133,6 +133,7 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
                : x.has_regenerations() ? regenerations(x.regenerations())
                : x.has_tokens()        ? tokens(x)
                : x.has_people()        ? people()
+               : x.has_caller()        ? describe_caller(x)
                                        : products(x.products());
   f(reply);
 }

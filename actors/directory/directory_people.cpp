@@ -48,8 +48,21 @@ proto::Reply directory_state::people() const {
   auto read = read_cluster([&](const table_view& view) {
     auto all = get_people(view);
     reply.mutable_people()->mutable_people()->Add(all.begin(), all.end());
+    add_roles(view, *reply.mutable_people());
   });
   return read ? reply : not_leader(cluster_group);
+}
+
+proto::Reply directory_state::describe_caller(const proto::Request& x) const {
+  auto person = person_named_by(x.by());
+  proto::Reply reply;
+  auto& out = *reply.mutable_caller();
+  out.set_name(owner_named_by(x.by()));
+  // Without TLS, everybody may do everything.
+  out.set_role(x.role() == proto::TOKEN_ROLE_UNKNOWN ? proto::ADMIN : x.role());
+  *out.mutable_products() = person.products();
+  out.set_account(person.account());
+  return reply;
 }
 
 void directory_state::change_person(const lead_info& to,

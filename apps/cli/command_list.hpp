@@ -52,6 +52,7 @@ extern const command member_command_info;
 extern const command environments_command_info;
 extern const command tls_command_info;
 extern const command login_command_info;
+extern const command whoami_command_info;
 extern const command tree_command_info;
 extern const command stop_command_info;
 extern const command status_command_info;

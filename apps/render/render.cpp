@@ -177,6 +177,9 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
     for (size_t i = 0; i < xs.size(); ++i)
       rows[i].push_back(clip(printable(cell(xs[i])), 40));
   };
+  if (std::ranges::adjacent_find(xs, std::not_equal_to{}, &proto::Task::owner)
+      != xs.end())
+    add_column("OWNER", [](auto& x) { return x.owner(); });
   add_column("CPU", [](auto& x) {
     return x.has_usage() ? render_cpus(x.usage().cpus()) : "";
   });

@@ -57,6 +57,16 @@ http::response answer_usage(const call&, const proto::Reply& x) {
   return json(x.usage());
 }
 
+result<proto::Request> ask_people(const call&) {
+  proto::Request request;
+  request.mutable_people();
+  return request;
+}
+
+http::response answer_people(const call&, const proto::Reply& x) {
+  return json(x.people());
+}
+
 } // namespace
 
 void add_product_routes(std::vector<route>& xs) {
@@ -68,6 +78,8 @@ void add_product_routes(std::vector<route>& xs) {
   add("/v1/products/{product}", "getProduct", {ask_product, answer_product});
   add("/v1/usage", "getUsage", {ask_usage, answer_usage});
   xs.back().parameters = {{"since"}, {"by"}, {"product"}, {"owner"}};
+  add("/v1/people", "listPeople", {ask_people, answer_people});
+  xs.back().least = proto::ADMIN;
 }
 
 } // namespace coppice::api

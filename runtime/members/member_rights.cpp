@@ -35,6 +35,7 @@ enum class member_rule {
 member_rule member_rule_of(proto::Request::KindCase kind) {
   using kinds = proto::Request;
   switch (kind) {
+    case kinds::kCaller:
     case kinds::kCounts:
     case kinds::kCredentials:
     case kinds::kEmit:

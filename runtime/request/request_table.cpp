@@ -59,6 +59,7 @@ constexpr request_rule table[] = {
   {R::kTokens,        S::cluster,    A::directory,          A::nobody,        barrier, E::none,       W::admin},
   {R::kToken,         S::cluster,    A::directory,          A::nobody,        at_once, E::repeatable, W::admin},
   {R::kPeople,        S::cluster,    A::directory,          A::nobody,        barrier, E::none,       W::admin},
+  {R::kCaller,        S::cluster,    A::directory,          A::nobody,        barrier, E::none,       W::viewer},
   {R::kPerson,        S::cluster,    A::directory,          A::nobody,        at_once, E::repeatable, W::admin},
   {R::kCheckToken,    S::tasks,      A::nobody,             A::task_tracker,  at_once, E::none,       W::node},
   {R::kServices,      S::cluster,    A::service_placer,     A::nobody,        at_once, E::none,       W::viewer},

@@ -64,6 +64,21 @@ result<> check_name_is_free(const table_view& view,
   return ok();
 }
 
+void add_roles(const table_view& view, proto::PeopleReply& out) {
+  auto add = [&](const std::string& name, proto::TokenRole role) {
+    auto& known = out.mutable_roles()->insert({name, role}).first->second;
+    known = std::max(known, role);
+  };
+  auto trust = get_trust(view);
+  for (auto& row : get_credentials(view))
+    if (auto& x = row.holder();
+        x.kind() == proto::Identity::CLIENT && !is_revoked(trust, x))
+      add(x.name(), x.role());
+  for (auto& row : get_tokens(view))
+    if (row.holder().empty())
+      add(row.name(), row.role());
+}
+
 void add_member_concerns(const table_view& view, proto::CredentialsReply& out) {
   if (!has_members(view))
     return;

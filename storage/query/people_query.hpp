@@ -25,6 +25,9 @@ result<> check_only_tls(const table_view& view);
 result<> check_name_is_free(const table_view& view,
                             const proto::PersonCommand& x);
 
+/// Sets `PeopleReply.roles`.
+void add_roles(const table_view& view, proto::PeopleReply& out);
+
 /// Adds warnings about nodes that break the isolation of members.
 void add_member_concerns(const table_view& view, proto::CredentialsReply& out);
 

@@ -15,6 +15,8 @@
 #include "runtime/text/duration.hpp"
 #include "storage/tables/formats.hpp"
 
+#include <set>
+
 namespace po = boost::program_options;
 
 namespace coppice {
@@ -108,29 +110,30 @@ exit_code list(context& ctx, task_list_options what) {
   }
 }
 
-/// Shows the tasks that have not ended, and then the latest others.
+/// Shows all running tasks, then the latest waiting ones, and then the latest
+/// others.
 exit_code show_overview(context& ctx) {
   constexpr size_t rows = 100;
-  auto request = unfinished_tasks();
-  request.mutable_list()->set_newest_first(true);
-  proto::Reply open;
+  std::vector<proto::Task> shown;
+  std::set<std::string> ids;
   proto::Reply latest;
-  auto code = exit_code::success;
-  if (!find_tasks(ctx, request, rows, open, code))
-    return code;
-  request.mutable_list()->clear_states();
-  request.mutable_list()->set_wants_total(true);
-  if (!find_tasks(ctx, request, rows, latest, code))
-    return code;
-  std::vector<proto::Task> shown{open.list().tasks().begin(),
-                                 open.list().tasks().end()};
-  auto has_more = !latest.list().next().empty();
-  for (auto& x : latest.list().tasks())
-    if (std::ranges::count(shown, x.id(), &proto::Task::id) == 0) {
-      has_more |= shown.size() == rows;
-      if (shown.size() < rows)
+  auto has_more = false;
+  for (auto& states : std::vector<std::vector<proto::TaskState>>{
+         {proto::LEASED, proto::RUNNING}, {proto::WAITING}, {}}) {
+    proto::Request request;
+    request.mutable_list()->set_newest_first(true);
+    request.mutable_list()->mutable_states()->Add(states.begin(), states.end());
+    request.mutable_list()->set_wants_total(states.empty());
+    auto limit = states.size() > 1 ? SIZE_MAX : rows;
+    if (auto code = exit_code::success;
+        !find_tasks(ctx, request, limit, latest, code))
+      return code;
+    has_more |= !latest.list().next().empty();
+    for (auto& x : latest.list().tasks())
+      if (ids.insert(x.id()).second && shown.size() < limit)
         shown.push_back(x);
-    }
+  }
+  has_more |= ids.size() > shown.size();
   ctx.out << render_tasks(shown, now_ms()) << std::flush;
   if (shown.empty())
     ctx.err << "no tasks" << std::endl;
@@ -221,8 +224,9 @@ const command tasks_command_info{
   .brief = "list tasks",
   .synopsis = "[options]",
   .text
-  = "Without options, lists the unfinished tasks, followed by the most recent\n"
-    "finished ones. With any option, lists tasks in the order of their ids.\n"
+  = "Without options, lists all running tasks, followed by the most recent\n"
+    "waiting and finished ones, up to 100 rows. With any option, lists tasks\n"
+    "in the order of their ids.\n"
     "\n"
     "Example: coppice tasks --product=reports --state=running\n"
     "         coppice tasks --failed --since 24h\n",

@@ -237,6 +237,22 @@ def check_status(x):
     assert [feed_names_trigger(who) for who in ("cy", "ann", "ada")] == [True, False, True]
 
 
+def check_own_view(x):
+    """People see who they are, and running tasks stay in sight behind a long queue."""
+    assert json.loads(x.ask("whoami", "--json", client="ann")) == {"name": "ann", "role": "MEMBER", "products": ["one"]}
+    assert x.shell("cy", "coppice whoami").split() == ["name", "cy", "role", "member", "products", "two"]
+    assert "viewer" in x.ask("whoami", client="vic")
+    assert json.loads(x.http("ada", "GET", "/v1/people")[1])["roles"]["olga"] == "OPERATOR"
+    assert x.http("olga", "GET", "/v1/people")[0] == 403
+    running = x.ask("run", "--", "sleep", "600", client="ann").strip()
+    eventually(lambda: x.task(running)["state"] == "RUNNING", "the start")
+    x.ask("submit", "-", text='{"kind": "exec", "paused": true, "exec": {"argv": ["true"]}}\n' * 101, client="cy")
+    heading, first, *_ = x.ask("tasks", client="ann").splitlines()
+    assert "OWNER" in heading and first.startswith(running)
+    for who in "ann", "cy":
+        x.ask("cancel", "--mine", client=who)
+
+
 CHECKS = [
     check_rights_of_runs,
     check_flows_of_members,
@@ -247,6 +263,7 @@ CHECKS = [
     check_runaway_files,
     check_budgets,
     check_status,
+    check_own_view,
 ]
 
 
