@@ -3,7 +3,7 @@
 
 // Components shared by several pages.
 import { html, useEffect, useLayoutEffect, useRef, useState } from './base.js';
-import { act, may, newKey, notify, useLive } from './api.js';
+import { act, may, mayChange, newKey, notify, useLive } from './api.js';
 import { causeOf, date, day, hasEnded, minute, stateWord, took } from './words.js';
 
 /** @typedef {import('./words.js').Json} Json */
@@ -108,6 +108,7 @@ export const CauseRow = ({ of, columns }) => of?.cause && html`
  * @property {string} name @property {string} what Explains what it will do.
  * @property {string} path @property {string} [method] @property {Json} [body]
  * @property {string} [role] Minimum role that sees the button.
+ * @property {boolean} [isAllowed] False hides it, whatever the role.
  * @property {(reply: Json) => void} [done] @property {boolean} [danger]
  * @property {unknown} [children] Fields to fill in.
  */
@@ -140,14 +141,15 @@ function Confirmation({ name, what, path, method, body, done, danger, children, 
 /** A button that explains what it will do and asks for confirmation. @param {ActionProps} props */
 export function Action(props) {
   const [isOpen, setOpen] = useState(false);
-  if (!may(props.role ?? 'MEMBER')) return null;
+  if (!may(props.role ?? 'MEMBER') || props.isAllowed === false) return null;
   return html`<button class=${props.danger ? 'danger' : ''} onClick=${() => setOpen(true)}>${props.name}</button>
     ${isOpen && html`<${Confirmation} ...${props} onClose=${() => setOpen(false)} />`}`;
 }
 
 /** Reruns a job of a run, once it has run. @param {{job: Json, done?: () => void}} props */
 export const Rerun = ({ job, done }) => hasEnded(job.state) && job.state !== 'SKIPPED' && html`<${Action}
-  name="Rerun from here" done=${done} path="v1/tasks/${job.parent}/retry?from=${encodeURIComponent(job.name)}"
+  name="Rerun from here" done=${done} isAllowed=${mayChange(job)}
+  path="v1/tasks/${job.parent}/retry?from=${encodeURIComponent(job.name)}"
   what="'${job.name}' runs again in run ${job.parent}, and so do all jobs that depend on it." />`;
 
 /// The title of a page, with its actions beside it.

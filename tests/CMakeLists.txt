@@ -124,6 +124,7 @@ get_property(has_dashboard GLOBAL PROPERTY COPPICE_HAS_DASHBOARD)
 if(has_dashboard)
   set(arguments $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser")
   coppice_add_test(process.chat_trial COMMAND browser/chat_trial.py ${arguments})
+  coppice_add_test(process.member_pages_trial COMMAND browser/member_pages_trial.py ${arguments})
   foreach(part 1 2 3)
     coppice_add_test(process.dashboard_trial_${part}
       COMMAND browser/dashboard_trial.py ${arguments} --part ${part}/3)

@@ -3,6 +3,7 @@
 
 // The dialog that changes the time limit and the priority of a task.
 import { html, useState } from '../base.js';
+import { mayEdit } from '../api.js';
 import { Action } from '../parts.js';
 import { spanOf, took } from '../words.js';
 
@@ -19,6 +20,7 @@ export function Change({ task, done }) {
   };
   const finish = () => { setLimit(''); setPriority(''); done?.(); };
   return html`<${Action} name="Change" path="v1/tasks/${task.id}/change" body=${body} done=${finish}
+      isAllowed=${mayEdit(task)}
       what="Both apply at once, also to a running attempt. An empty field stays as it is, and 0s is no limit.">
     <label><span>Time limit, such as 36h</span>
       <input name="timeout" value=${timeout} placeholder=${limit ? took(limit) : 'none'}

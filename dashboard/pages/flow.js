@@ -3,7 +3,7 @@
 
 // The page of a flow: its runs, and a grid that shows which jobs failed in which run.
 import { html, useRef, useState } from '../base.js';
-import { ask, askTasks, usePolled } from '../api.js';
+import { ask, askTasks, mayRunCode, usePolled } from '../api.js';
 import { Action, Cause, Empty, Mark, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import {
   count, date, day, durationOf, hasEnded, hasFailed, minute, ownTime, plural, shownState, stateWord, took,
@@ -34,16 +34,21 @@ function useRuns(path) {
   });
 }
 
-/** Starts a run. Sends only edited parameters, since a default may be a template. @param {{flow: Json}} props */
-function Start({ flow }) {
+/** Starts a run. Sends only edited parameters, since a default may be a template. @param {{definition: Json}} props */
+function Start({ definition }) {
+  const { flow, owner, isByMember } = definition;
+  const mayChoose = mayRunCode(definition, isByMember);
   const [parameters, set] = useState(/** @type {Record<string, string>} */ ({}));
   const defaults = Object.entries(flow.parameters ?? {}).sort(([a], [b]) => a.localeCompare(b));
   const changed = Object.entries(parameters).filter(([name, value]) => value !== flow.parameters?.[name]);
   return html`<${Action} name="Start" path="v1/flows/${flow.name}/runs"
-      body=${{ parameters: Object.fromEntries(changed) }} what="A new run of ${flow.name} starts now."
+      body=${{ parameters: Object.fromEntries(changed) }}
+      what="A new run of ${flow.name} starts now${isByMember ? `, as ${owner}` : ''}."
+      isAllowed=${mayChoose || defaults.every(([, value]) => value)}
       done=${(/** @type {Json} */ x) => { location.hash = `#/flows/${x.id}`; }}>
     ${defaults.map(([name, value]) => html`<label key=${name}><span>${name}</span>
       <input value=${parameters[name] ?? value} required=${!value} placeholder=${value ? '' : 'required'}
+        disabled=${!mayChoose}
         onInput=${(/** @type {Json} */ e) => set((old) => ({ ...old, [name]: e.target.value }))} /></label>`)}<//>`;
 }
 
@@ -140,10 +145,11 @@ export function Flow({ name, query }) {
   // A flow can have runs but no definition: it was removed, or the runs belong to a trigger with a single task.
   const isUnknown = why?.status === 404;
   const flow = isUnknown ? undefined : definition?.flow;
+  const summary = flow && plural(flow.jobs?.length, 'job') + (definition?.owner ? `, owner ${definition.owner}` : '');
   const behind = query.has('after') ? `&${query}` : '';
   return html`<main>
-    <${Title} sub=${isUnknown ? 'No flow of this name is defined.' : flow && plural(flow.jobs?.length, 'job')}
-      actions=${flow && html`<${Start} flow=${flow} />`}>${name}<//>
+    <${Title} sub=${isUnknown ? 'No flow of this name is defined.' : summary}
+      actions=${flow && html`<${Start} definition=${definition} />`}>${name}<//>
     <${Trouble} why=${!isUnknown && why} /><${Runs} key=${behind} name=${name} behind=${behind} />
     ${flow && html`<${Section} title="Definition" more=${html`<span>revision ${definition?.revision}</span>`}>
       <pre class="spec">${JSON.stringify(flow, null, 2)}</pre><//>`}</main>`;

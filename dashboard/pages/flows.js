@@ -22,16 +22,16 @@ const asLast = (x) => x && {
   ...x, state: shownState(x), beganMs: x.submittedMs, endedMs: hasEnded(x.state) ? x.changedMs : undefined,
 };
 
-function Row({ name, runs, last, due }) {
+function Row({ name, owner, runs, last, due }) {
   const ended = runs.filter((x) => x.state === 'SUCCEEDED').map(durationOf).sort((a, b) => a - b);
-  return html`<tr><td><a href="#/flows/${name}"><b>${name}</b></a></td>
+  return html`<tr><td><a href="#/flows/${name}"><b>${name}</b></a></td><td class="wide soft">${owner}</td>
     <${LastRunCells} last=${last} href=${last?.id && `#/flows/${last.id}`} />
     <td class="wide">${last?.state === 'RUNNING'
       && html`<${Done} percent=${last.progress?.percent} width="130px" />`}</td>
     <td><${Runs} runs=${runs} /></td>
     <td class="num wide">${ended.length > 0 && took(ended[ended.length >> 1])}</td>
     <td class="wide">${due ? until(due) : html`<span class="soft">manually, or on an event</span>`}</td></tr>
-    <${CauseRow} of=${last} columns=${8} />`;
+    <${CauseRow} of=${last} columns=${9} />`;
 }
 
 /// Summarizes the problems of the last runs in a sentence.
@@ -52,20 +52,26 @@ export function Flows() {
   const due = new Map((triggers.triggers ?? []).map(({ definition: { flow, trigger }, nextMs }) => [
     flow?.name ?? (trigger.flow || trigger.name), nextMs]));
   const runs = new Map();
-  for (const x of reply.tasks ?? []) {
+  // A member gets the runs of other products without their product.
+  for (const x of (reply.tasks ?? []).filter((y) => y.product)) {
     const name = `${x.product}/${x.name}`;
     runs.set(name, [x, ...(runs.get(name) ?? [])].slice(-shown));
   }
   // The cluster knows the last run of a flow even if it is not among the recent ones.
-  const ended = new Map((flows.flows ?? []).map((x) => [x.definition.flow.name, x.last]));
-  const rows = [...new Set([...ended.keys(), ...runs.keys()])].sort().map((name) => ({
-    name, runs: runs.get(name) ?? [], last: asLast(runs.get(name)?.at(-1)) ?? ended.get(name), due: due.get(name),
+  const defined = new Map((flows.flows ?? []).map((x) => [x.definition.flow.name, x]));
+  const rows = [...new Set([...defined.keys(), ...runs.keys()])].sort().map((name) => ({
+    name,
+    owner: defined.get(name)?.definition.owner,
+    runs: runs.get(name) ?? [],
+    last: asLast(runs.get(name)?.at(-1)) ?? defined.get(name)?.last,
+    due: due.get(name),
   }));
   return html`<main><${Trouble} why=${why} />
     ${rows.length > 0 && html`<section class="why"><p>${summaryOf(rows)}</p></section>`}
     <${Section} title="Flows">
       ${!rows.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
-      <div class="wrap"><table><thead><tr><th>Flow</th><th>Last run</th><th>Started</th><th class="num">Took</th>
+      <div class="wrap"><table><thead><tr><th>Flow</th><th class="wide">Owner</th><th>Last run</th>
+        <th>Started</th><th class="num">Took</th>
         <th class="wide"></th><th>Recent runs (height: duration)</th><th class="num wide">Usually</th>
         <th class="wide">Next</th></tr></thead>
       <tbody>${rows.map((x) => html`<${Row} key=${x.name} ...${x} />`)}</tbody></table></div><//></main>`;

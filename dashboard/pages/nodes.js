@@ -3,7 +3,7 @@
 
 // Which machine is unwell, and what has been done about it?
 import { html } from '../base.js';
-import { askTasks, may, memoryOf, useLive, usePolled } from '../api.js';
+import { askTasks, isMember, may, memoryOf, useLive, usePolled } from '../api.js';
 import { Action, Ago, Bar, Empty, Mark, Section, Spark, State, Taken, Title } from '../parts.js';
 import { History } from '../plot.js';
 import { bytes, count, describeUsage, plural, processors, titleOf, took } from '../words.js';
@@ -34,6 +34,9 @@ const describeResources = (x) => `Memory of tasks: ${bytes(x.usedRamBytes)} used
 const describeLoad = (x) => `The machine has a load of ${processors(x.load)} on ${plural(x.processors, 'processor')}.`
   + ` Tasks keep ${processors(x.usedCpus)} of them busy.`;
 
+/** @param {import('../words.js').Json} x A `DiskSpace`. */
+const describeDisk = (x) => `${bytes(x.freeBytes)} of ${bytes(x.sizeBytes)}`;
+
 function Row({ x, leads, withGpus }) {
   const memory = x.state === 'healthy' && memoryOf(`node:${x.name}`);
   return html`<tr><td><a href="#/nodes/${x.name}"><b>${x.name}</b></a></td>
@@ -42,6 +45,7 @@ function Row({ x, leads, withGpus }) {
     <td class="num">${x.resources?.processors && processors(x.resources.usedCpus)}</td>
     ${['usedRamBytes', 'promisedRamBytes', 'ramBytes'].map((key) => html`
       <td class="num whole">${x.resources && bytes(x.resources[key])}</td>`)}
+    <td class="num whole" title=${x.disk && describeDisk(x.disk)}>${x.disk && bytes(x.disk.freeBytes)}</td>
     ${withGpus && html`<td>${x.resources?.gpus && `${x.resources.promisedGpus ?? 0}/${x.resources.gpus}`}</td>`}
     <td class="wide" title=${memory && bytes(memory.vital.value)}>
       <${Spark} values=${memory?.values} label="memory" /></td>
@@ -72,12 +76,13 @@ export function Nodes({ query }) {
     <${Section} title=${fleet ? `Nodes of ${fleet}` : 'Nodes'}><div class="wrap">
       <table><thead><tr><th>Node</th><th>State</th><th>For</th><th>Slots</th>
       <th class="num">CPU used</th><th class="num">RAM used</th><th class="num">Promised</th><th class="num">Total</th>
-      ${withGpus && html`<th>GPUs</th>`}<th class="wide">Own memory</th>
+      <th class="num">Disk free</th>${withGpus && html`<th>GPUs</th>`}<th class="wide">Own memory</th>
       <th class="wide">Leads</th><th class="wide">Labels</th>
       <th class="wide">Version</th><th class="wide">Address</th></tr></thead>
       <tbody>${nodes.map((x) => html`<${Row} key=${x.name} x=${x} leads=${leads(x.name)}
         withGpus=${withGpus} />`)}</tbody></table></div><//>
-    <${Section} title="Regenerations"><${Regenerations} rows=${live.regenerations.regenerations ?? []} /><//></main>`;
+    ${!isMember() && html`<${Section} title="Regenerations">
+      <${Regenerations} rows=${live.regenerations.regenerations ?? []} /><//>`}</main>`;
 }
 
 const partState = { RUNNING: 'ok', SILENT: 'bad', STOPPING: 'warn', ENDED: 'off' };
@@ -143,8 +148,9 @@ export function Node({ name }) {
       actions=${html`<${Actions} name=${name} state=${state} />`}><${State} state=${state} word=${name} /><//>
     <section class="why">${notes.map((x) => html`<p>${x}</p>`)}
       ${node.resources?.processors && html`<p>${describeLoad(node.resources)}</p>`}
+      ${node.disk && html`<p class="soft">Disk: ${describeDisk(node.disk)} free.</p>`}
       ${node.resources && html`<p class="soft">${describeResources(node.resources)}</p>`}</section>
     <${RunsHere} name=${name} />
     <div class="two"><div>${history && html`<${History} series=${history.series} cuts=${rows} />`}</div>
-      <div>${state !== 'down' && html`<${Parts} name=${name} />`}</div></div></main>`;
+      <div>${state !== 'down' && !isMember() && html`<${Parts} name=${name} />`}</div></div></main>`;
 }

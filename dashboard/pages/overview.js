@@ -3,7 +3,7 @@
 
 // Is anything wrong, and what is going on?
 import { html } from '../base.js';
-import { askTasks, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
+import { askTasks, isMember, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
 import { Ago, Bars, Done, Empty, Mark, Section, Spark, Taken, Trouble } from '../parts.js';
 import { bytes, causeOf, clock, count, plural, titleOf, until } from '../words.js';
 import { eventText } from './events.js';
@@ -34,8 +34,8 @@ function Concerns({ live }) {
 }
 
 function Failures() {
-  const [failed, why] = usePolled('v1/tasks?failed=true&since=24h&limit=5', 3000, askTasks);
-  const tasks = failed?.tasks ?? [];
+  const [failed, why] = usePolled(`v1/tasks?failed=true&since=24h&limit=${isMember() ? 100 : 5}`, 3000, askTasks);
+  const tasks = (failed?.tasks ?? []).filter((x) => x.product).slice(0, 5);
   return (tasks.length > 0 || why?.status === 400) && html`
     <${Section} title="Latest failures" more=${html`<a href="#/tasks?state=failed">all failures</a>`}>
       <${Trouble} why=${why} />
@@ -73,8 +73,9 @@ function Facts({ live }) {
       of=${live.counts.sleeping && `${count(live.counts.sleeping)} until later`} />
     <${Fact} name="Ended in 24 hours" href="#/tasks" value=${count(sum('succeeded') + sum('failed') + sum('cancelled'))}
       of="${count(sum('failed'))} failed"><${Bars} bars=${hours} label="Tasks that ended in each hour" /><//>
-    <${Fact} name="Requests to services" href="#/services" value=${rates ? `${rate.toFixed(rate < 10 ? 1 : 0)}/s` : '…'}
-      of=${rates && `${count(held)} held`} /></section>`;
+    ${!isMember() && html`<${Fact} name="Requests to services" href="#/services"
+      value=${rates ? `${rate.toFixed(rate < 10 ? 1 : 0)}/s` : '…'} of=${rates && `${count(held)} held`} />`}
+  </section>`;
 }
 
 function Running() {

@@ -3,7 +3,7 @@
 
 // What is holding up a run of a flow?
 import { html, useEffect, useState } from '../base.js';
-import { askTasks, usePolled } from '../api.js';
+import { askTasks, mayChange, mayEdit, mayStop, usePolled } from '../api.js';
 import { CauseOutput } from '../output.js';
 import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
@@ -90,13 +90,13 @@ const Actions = ({ id, run, person }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(run.state)) {
     return run.state !== 'SUCCEEDED' && html`<${Change} task=${run} />
-      <${Action} name="Try again" path="${path}/retry"
+      <${Action} name="Try again" path="${path}/retry" isAllowed=${mayChange(run)}
       what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />
-      <${Action} name="Use latest flow" path="${path}/retry?latest=true"
+      <${Action} name="Use latest flow" path="${path}/retry?latest=true" isAllowed=${mayEdit(run)}
         what="Jobs that succeeded are kept. The others run again, as the flow defines them now." />`;
   }
-  return html`${person && html`<${Action} name="Approve ${person.name}" path="v1/tasks/${person.id}/resume"
-      what="The run continues after '${person.name}'." />`}
+  return mayStop(run) && html`${person && html`<${Action} name="Approve ${person.name}"
+      path="v1/tasks/${person.id}/resume" isAllowed=${mayChange(run)} what="The run continues after '${person.name}'." />`}
     <${Change} task=${run} />${run.paused
     ? html`<${Action} name="Resume" path="${path}/resume" what="Its jobs start again when they are due." />`
     : html`<${Action} name="Pause" path="${path}/pause" what="No further jobs start; running ones continue." />`}

@@ -3,7 +3,7 @@
 
 // Does it answer, and is it wearing out?
 import { html, useState } from '../base.js';
-import { memoryOf, useLive, usePolled, useTraffic } from '../api.js';
+import { isMember, mayChange, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
 import { ServiceOutput } from '../output.js';
 import { Action, Ago, Empty, Section, Spark, State, Title } from '../parts.js';
 import { History } from '../plot.js';
@@ -50,7 +50,7 @@ export function Services() {
   const traffic = useTraffic();
   const all = live.services.services ?? [];
   return html`<main>${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
-    <${Section} title="Services" more=${html`<span>requests: through this gateway</span>`}>
+    <${Section} title="Services" more=${!isMember() && html`<span>requests: through this gateway</span>`}>
     ${live.isWhole && !all.length && html`<${Empty}>There are none. 'coppice service apply FILE' creates some.<//>`}
     <div class="wrap"><table><thead><tr><th>Service</th><th>Ready</th><th class="wide">Revision</th>
       <th class="wide">Where</th><th class="num">Requests</th><th class="num wide">Took</th><th class="num">Memory</th>
@@ -94,20 +94,24 @@ export function Service({ name }) {
   const x = (live.services.services ?? []).find((y) => y.spec.name === name);
   if (!x) return html`<main>${live.isWhole && html`<${Empty}>There is no service '${name}'.<//>`}</main>`;
   const rows = (cut?.regenerations ?? []).filter((y) => y.service === name);
+  // A member gets only the outline of a service in another product.
+  const isOutline = isMember() && !x.spec.runAs;
   return html`<main>
-    <${Title} sub=${isNative(x) ? 'native' : x.spec.command?.join(' ')} actions=${html`
+    <${Title} sub=${isNative(x) ? 'native' : x.spec.command?.join(' ')} actions=${mayChange(x) && html`
       <${Action} name="Regenerate" path="v1/regenerations" body=${{ target: `service:${name}` }}
         what="Its instances save their state and restart one by one. Requests wait, and none fails." />
       <${Action} name="Move" path="v1/services/${name}/move"
         what="Its instances move to other nodes, if there are any. Nothing is lost." />`}>
       <${State} state=${serviceState(x)} word=${name} /><//>
     <section class="why"><p>${storyOf(x, history?.series ?? [], traffic)}</p>
+      ${x.owner && html`<p class="soft">Owner: ${x.owner}</p>`}
+      ${isOutline && html`<p class="soft">It is not in your products, so you cannot see more.</p>`}
       ${x.lastFailure && html`<p class="soft">Last failure: ${x.lastFailure}</p>`}</section>
     ${isNative(x) ? html`<p class="soft">A native service is part of its node, and shares its memory.</p>`
     : history && html`<${History} series=${history?.series} cuts=${rows} limit=${Number(x.spec.memoryLimit ?? 0)} />`}
     <${Section} title="Instances"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th><th>Node</th>
       <th>For</th><th>Revision</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
       <tbody>${x.places?.map((y) => html`<${Place} key=${y.epoch} x=${y} />`)}</tbody></table></div><//>
-    <${Revisions} service=${x} />${!isNative(x) && html`<${Logs} x=${x} />`}
-    <${Section} title="Regenerations">${cut && html`<${Regenerations} rows=${rows} />`}<//></main>`;
+    ${!isOutline && html`<${Revisions} service=${x} />${!isNative(x) && html`<${Logs} x=${x} />`}
+      <${Section} title="Regenerations">${cut && html`<${Regenerations} rows=${rows} />`}<//>`}</main>`;
 }

@@ -3,7 +3,7 @@
 
 // What is it doing, why did it fail, and what ran where?
 import { html, useState } from '../base.js';
-import { usePolled } from '../api.js';
+import { mayChange, mayStop, usePolled } from '../api.js';
 import { CauseOutput, TaskOutput } from '../output.js';
 import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../parts.js';
 import { bytes, causeOf, count, date, hasEnded, shownState, took } from '../words.js';
@@ -28,10 +28,10 @@ const Actions = ({ id, task, again }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(task.state)) {
     return task.state !== 'SUCCEEDED' && html`<${Change} task=${task} done=${again} />
-      <${Action} name="Try again" path="${path}/retry" done=${again}
+      <${Action} name="Try again" path="${path}/retry" done=${again} isAllowed=${mayChange(task)}
       what="It is queued again under the same id, and resumes from its last checkpoint if it has one." />`;
   }
-  return html`<${Change} task=${task} done=${again} />${task.paused
+  return mayStop(task) && html`<${Change} task=${task} done=${again} />${task.paused
     ? html`<${Action} name="Resume" path="${path}/resume" done=${again}
         what="It continues as soon as a node has a free slot." />`
     : html`<${Action} name="Pause" path="${path}/pause" done=${again}
@@ -128,12 +128,25 @@ function OwnOutput({ task, chosen }) {
     title="Output of attempt ${attempt}" />`;
 }
 
+/**
+ * What a member sees of a task in another product.
+ * @param {{task: import('../words.js').Json, again: () => void}} props
+ */
+const Outline = ({ task, again }) => html`<main>
+  <${Title} sub=${html`${task.id}, submitted <${Ago} ms=${task.submittedMs} /> ago`}
+    actions=${!hasEnded(task.state) && html`<${Actions} id=${task.id} task=${task} again=${again} />`}>
+    ${task.name ?? 'A task'}<//>
+  <section class="why"><p><${State} state=${task.state} /></p><${People} task=${task} />
+    <p class="soft">It is not in your products, so you cannot see more.</p></section></main>`;
+
 export function Task({ name, query }) {
   const [task, why, again] = usePolled(`v1/tasks/${encodeURIComponent(name)}`, 1000);
   const id = task?.id;
-  const [reasons] = usePolled(task?.state === 'WAITING' || task?.queued ? `v1/tasks/${id}/explain` : null, 2000);
+  const waits = task?.product && (task.state === 'WAITING' || task.queued);
+  const [reasons] = usePolled(waits ? `v1/tasks/${id}/explain` : null, 2000);
   const [chosen, choose] = useState(0);
   if (!task) return html`<main><${Trouble} why=${why} /></main>`;
+  if (!task.product) return html`<${Outline} task=${task} again=${again} />`;
   const notes = html`<${Notes} task=${task} reasons=${reasons} />`;
   const details = html`
     ${task.attempts && html`<${Attempts} task=${task} choose=${hasParts(task) ? undefined : choose} />`}

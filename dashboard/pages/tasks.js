@@ -3,7 +3,7 @@
 
 // Where is my work, and why is it not done?
 import { html, useCallback, useEffect, useRef, useState } from '../base.js';
-import { ask, useLive } from '../api.js';
+import { ask, mayChange, myName, useLive } from '../api.js';
 import { Action, Ago, Done, Empty, State, Trouble, When } from '../parts.js';
 import { LongList } from '../table.js';
 import { causeOf, count, describeUsage, hasEnded, plural, shownState, titleOf, took } from '../words.js';
@@ -75,9 +75,10 @@ function describeOwners(tasks) {
 }
 
 /// Actions for all listed tasks, at most 1,000 at once.
-function ForAll({ state, rows, again }) {
+function ForAll({ state, rows: all, again }) {
+  const rows = all.filter(mayChange);
   const ids = rows.slice(0, 1000).map((x) => x.id);
-  const tasks = plural(ids.length, 'task');
+  const tasks = `${plural(ids.length, 'task')}${rows.length < all.length ? ' of yours' : ''}`;
   if (!ids.length) return null;
   if (state === 'failed') {
     return html`<${Action} name="Try all again" path="v1/tasks/retry" body=${{ ids }} done=${again}
@@ -112,7 +113,7 @@ export function Tasks({ query }) {
   const work = (live.counts.items ?? []).filter((x) => !product || x.product === product);
   const total = (names) => work.reduce((n, x) => n + names.reduce((m, name) => m + Number(x[name] ?? 0), 0), 0);
   const products = [...new Set([product, ...(live.counts.items ?? []).map((x) => x.product)])].filter(Boolean).sort();
-  const me = live.me.name?.match(/^(?:client|token) (.*)/)?.[1];
+  const me = myName();
   return html`<main class="full"><div class="tabs" role="navigation" aria-label="States">
       ${tabs.map(([x, name, , counted]) => html`<a href=${go({ state: x })} aria-current=${x === state ? 'true' : null}>
         ${name} ${counted.length > 0 && !owner && live.isWhole

@@ -3,7 +3,7 @@
 
 // Did everything fire, and what fires next?
 import { html, useEffect, useRef } from '../base.js';
-import { usePolled } from '../api.js';
+import { mayChange, usePolled } from '../api.js';
 import { Action, CauseRow, Empty, LastRunCells, Mark, Section, Trouble, look } from '../parts.js';
 import { date, hasFailed, plural, shownState, spanOf, stateWord, took, until } from '../words.js';
 
@@ -58,7 +58,8 @@ function Row({ item, isNamed, again }) {
   const next = Number(nextMs) ? html`<span title=${date(nextMs)}>${until(nextMs)}</span>`
     : html`<span class="soft">${trouble ? '' : 'on its event'}</span>`;
   return html`<tr ref=${row} aria-current=${isNamed ? 'true' : null}>
-    <td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}</td>
+    <td><b>${name}</b> <span class="soft" title="Owner">${definition.owner}</span>
+      ${trouble && html`<div class="soft">${trouble}</div>`}</td>
     <${LastRunCells} last=${last} href=${last?.id && `#/tasks/${last.id}`} />
     <td class="whole"><code>${when.text}</code> <span class="soft">${when.zone}</span></td>
     <td class="soft cut">${doesOf(trigger)}</td>
@@ -66,10 +67,10 @@ function Row({ item, isNamed, again }) {
     <td><${Past} name=${name} /></td>
     <td class="whole">${definition.paused ? html`<span class="state"><${Mark} state="off" />paused</span>` : next}</td>
     <td class="buttons">
-      ${definition.paused
+      ${mayChange(definition) && (definition.paused
     ? html`<${Action} name="Resume" path="${path}/resume" done=${again} what="It is due again from now on." />`
     : html`<${Action} name="Pause" path="${path}/pause" done=${again}
-        what="It does not start anything until it is resumed." />`}
+        what="It does not start anything until it is resumed." />`)}
       <${Action} name="Fire" path="${path}/fire" done=${again} what="It fires once now, in addition to its schedule." />
     </td></tr><${CauseRow} of=${last} columns=${10} />`;
 }

@@ -80,7 +80,7 @@ const traceback = (page) => page.locator('.output', { hasText: /Traceback[^]*Val
 
 const pages = ['#/', '#/tasks', `#/tasks/${await taskCalled('atlas')}`, '#/flows',
   `#/flows/${(await ask('v1/tasks?flow=bank/nightly&newest=true')).tasks[0].id}`, '#/triggers', '#/services',
-  '#/services/sessions', '#/nodes', '#/nodes/a', '#/events', '#/usage',
+  '#/services/sessions', '#/nodes', '#/nodes/a', '#/events', '#/usage', '#/people',
   '#/flows/bank/pricing', `#/tasks/${priceJob}`];
 
 /// Calls *look* on each page, until it finds something.
