@@ -44,13 +44,13 @@ def matches(shown, printed):
 class Reader:
     """Simulates a reader of the manual, with an empty folder and a node like that of config/single.conf."""
 
-    def __init__(self, binary, folder, ports):
+    def __init__(self, binary, folder, ports, settings=None):
         self.home = folder / "home"
         self.home.mkdir(parents=True)
         self.gateway = f"127.0.0.1:{next(ports)}"
         self.node = Node(binary, folder, "single", next(ports), {
             "node.roles": "manager,worker,gateway", "worker.slots": 2, "http.listen": self.gateway,
-            "http.dashboard": "none", "keepalive.limit": "30s", "lease.duration": "1m"})
+            "http.dashboard": "none", "keepalive.limit": "30s", "lease.duration": "1m", **(settings or {})})
         self.node.fakes_time = False
         path = f"{binary.parent}:/usr/bin:/bin"
         self.node.prefix = ["env", f"PATH={path}", f"HOME={folder}", *OFFLINE_PIP]
