@@ -133,6 +133,17 @@ void move_product(const strike& x) {
   x.all.ask(request);
 }
 
+void cap_queue(const strike& x) {
+  proto::Request request;
+  request.mutable_limits()->set_product("a");
+  auto& change = *request.mutable_limits()->mutable_change();
+  change.mutable_set()->set_max_waiting(1);
+  x.all.insist(request);
+  sleep_for(x.length);
+  change.mutable_reset()->Swap(change.mutable_set());
+  x.all.insist(request);
+}
+
 void transfer_lead(const strike& x) {
   proto::Request request;
   request.mutable_manager()->set_transfer(x.victim.name());
@@ -179,6 +190,7 @@ constexpr fault faults[] = {
   {"manager takes a lead", victims::managers, transfer_lead},
   {"all managers crash", victims::managers, crash_managers},
   {"product moves", victims::managers, move_product},
+  {"queue is capped", victims::managers, cap_queue},
   {"worker crashes", victims::workers, crash},
   {"worker crashes twice", victims::workers, crash_twice},
   {"worker shuts down", victims::workers, shut_down},

@@ -16,12 +16,11 @@ namespace coppice::sim {
 namespace {
 
 /// Each shard of a new cluster refuses a kind until a worker has connected to
-/// it.
-bool is_kind_unknown(const proto::Reply& x) {
-  return !x.has_error()
-         && x.submit().items(0).error().message().find(
-              "no worker has registered")
-              != std::string::npos;
+/// it, and a product refuses tasks while it is at its cap.
+bool must_submit_later(const proto::Reply& x) {
+  auto why = x.has_error() ? "" : x.submit().items(0).error().message();
+  return why.find("no worker has registered") != std::string::npos
+         || why.ends_with("--max-waiting");
 }
 
 class user {
@@ -94,7 +93,7 @@ private:
     proto::Request request;
     request.mutable_submit()->add_specs(spec.SerializeAsString());
     auto reply = target_.insist(request);
-    for (; self_.id.empty() && is_kind_unknown(reply);
+    for (; self_.id.empty() && must_submit_later(reply);
          reply = target_.insist(request))
       sleep_for(300ms);
     record(self_.number, "gets " + reply.ShortDebugString());
