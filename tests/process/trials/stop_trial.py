@@ -3,6 +3,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Stops every node of a cluster by name, with TLS and without: stop_trial.py BINARY."""
 
+import json
 import pathlib
 import subprocess
 import sys
@@ -38,6 +39,9 @@ def check_lost_manager(cluster):
 
 def check_own_addresses(cluster):
     """A worker and each manager stop through their own addresses; the last manager has no leader."""
+    # A manager that has just restarted, and has not heard from the leader yet, would stop without an event.
+    eventually(lambda: any(x["group"] == "cluster" and x.get("leader") for x in map(
+        json.loads, cluster.ask("shards", "--json", "-c", cluster.first.address).splitlines())), "a knows the leader")
     for name in "wabc":
         cluster.ask("stop", "--wait", name, "-c", cluster.nodes[name].address)
         expect_exit(cluster.nodes[name])
