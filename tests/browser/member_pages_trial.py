@@ -20,7 +20,7 @@ from secure_cluster import SecureCluster, enter_namespace  # noqa: E402
 
 PEOPLE = {"ann": ["member", "--product=one"], "bo": ["member", "--product=one"], "cy": ["member", "--product=two"],
           "olga": ["operator"], "ada": ["admin"]}
-FLOW = """name = "{0}"
+FLOW = """flow = "{0}"
 [parameters]
 word = "default"
 [jobs.a]

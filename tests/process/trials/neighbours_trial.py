@@ -24,7 +24,7 @@ PEOPLE = {"ann": ["member", "--product=one"], "bo": ["member", "--product=one"],
           "olga": ["operator"], "otto": ["operator"], "ada": ["admin"], "vic": ["viewer"]}
 MEMBERS = ["ann", "bo", "cy"]
 NOBODY = "65534"
-FLOW = """name = "one/{0}"
+FLOW = """flow = "one/{0}"
 [parameters]
 word = "default"
 [jobs.show]
@@ -93,8 +93,8 @@ def check_rights_of_runs(x):
 
 def check_flows_of_members(x):
     """A member's flow never becomes part of somebody else's work, unless that person takes it over."""
-    inner = 'name = "one/inner"\n[jobs.a]\nattempts = 1\ncommand = "sh -c \'id -u; false\'"\n'
-    outer = 'name = "one/outer"\n[jobs.a]\nattempts = 1\nflow = "one/inner"\n'
+    inner = 'flow = "one/inner"\n[jobs.a]\nattempts = 1\ncommand = "sh -c \'id -u; false\'"\n'
+    outer = 'flow = "one/outer"\n[jobs.a]\nattempts = 1\nflow = "one/inner"\n'
     trigger = '[trigger."one/user"]\non = "never"\nflow = "one/inner"\n'
     x.ask("apply", "-", text=inner, client="ann")
     for who in "bo", "olga", "ada":
@@ -107,7 +107,7 @@ def check_flows_of_members(x):
     x.ask("apply", "-", text=inner, client="ann")
     x.refuses("belongs to the member ann", "flow", "start", "one/outer", client="ada")
     x.refuses("belongs to the member ann", "retry", "--latest", run, client="ada")
-    x.ask("apply", "-", text='name = "one/slow"\n[jobs.a]\ncommand = "sleep 600"\n', client="ann")
+    x.ask("apply", "-", text='flow = "one/slow"\n[jobs.a]\ncommand = "sleep 600"\n', client="ann")
     own, of_ann = (x.ask("flow", "start", "one/slow", client=who).strip() for who in ("bo", "ann"))
     assert "by bo" in x.ask("task", own)
     x.forbids("bo", "cancel", of_ann)
