@@ -49,14 +49,14 @@ struct fixture : trigger_fixture {
   std::string apply(const std::string& who, const proto::DefinitionCommand& x) {
     auto asked = request_of(who);
     auto& change = *asked.mutable_change_flows()->mutable_change() = x;
-    auto okay = cluster.read([&](const table_view& view) -> result<> {
-      if (auto scoped = scope_calendars(view, asked); !scoped)
-        return scoped;
-      auto owners = check_owners(view, asked);
-      return owners ? check_change(view, change) : owners.error();
+    auto problem = cluster.read([&](const table_view& view) -> std::string {
+      auto okay = scope_calendars(view, asked);
+      if (auto owners = check_owners(view, asked); okay)
+        okay = owners ? check_change(view, change) : owners.error();
+      return okay ? "" : okay.error().message;
     });
-    if (!okay)
-      return okay.error().message;
+    if (!problem.empty())
+      return problem;
     proto::Command command;
     command.set_by(who);
     *command.mutable_definition() = change;
