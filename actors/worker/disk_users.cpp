@@ -71,6 +71,20 @@ void active_folders::while_not_measuring(const std::function<void()>& move) {
   move();
 }
 
+void active_folders::begin_removal() {
+  ++removals_;
+}
+
+void active_folders::end_removal() {
+  recovered_at_ = std::chrono::steady_clock::now() + std::chrono::seconds{6};
+  --removals_;
+}
+
+bool active_folders::is_recovering() const {
+  return removals_ > 0
+         || std::chrono::steady_clock::now() < recovered_at_.load();
+}
+
 disk_reading active_folders::measure(const fs::path& disk, int pause_factor) {
   const std::lock_guard guard{measuring_};
   auto began = std::chrono::steady_clock::now();

@@ -10,6 +10,7 @@
 #include "runtime/task/folder_bounds.hpp"
 #include "runtime/task/log_bounds.hpp"
 
+#include <atomic>
 #include <chrono>
 #include <filesystem>
 #include <functional>
@@ -97,6 +98,14 @@ public:
   /// measurements. So the folder is always counted in one of the two places.
   void while_not_measuring(const std::function<void()>& move);
 
+  /// Brackets a removal of files that have made space short.
+  void begin_removal();
+  void end_removal();
+
+  /// Returns whether such a removal is under way or has just ended. File
+  /// systems report the space as free only after a delay.
+  bool is_recovering() const;
+
   /// Measures all folders. Blocks on the disk.
   /// @param disk A folder on their disk.
   /// @param pause_factor The last reading is reused until this many times its
@@ -105,6 +114,9 @@ public:
 
 private:
   guarded<std::map<std::string, entry>> entries_;
+
+  std::atomic<int> removals_ = 0;
+  std::atomic<std::chrono::steady_clock::time_point> recovered_at_{};
 
   /// Guards the members below, and is held during a measurement.
   std::mutex measuring_;

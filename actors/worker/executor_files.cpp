@@ -141,6 +141,7 @@ disk_capacity measure_disk(const attempt_paths& paths,
   out.free_bytes = std::max(out.free_bytes, reading.free_bytes);
   for (auto& x : reading.attempts)
     out.running[x.user] += x.bytes;
+  out.is_recovering = paths.active->is_recovering();
   return out;
 }
 
@@ -299,12 +300,20 @@ void executor_files_state::prune(folder_bounds bounds) {
   if (!has_folders)
     return;
   auto disk = measure_disk(paths, bounds);
+  auto is_short
+    = !disk.is_recovering && disk.free_bytes < target_free_bytes(bounds, disk);
   auto beyond = folders_to_remove(paths.all_kept->folders.all(), bounds,
                                   std::move(disk), wall_clock_ms());
+  std::erase_if(beyond, [this](auto& key) { return !kept->contains(key); });
+  if (beyond.empty())
+    return;
+  if (is_short)
+    paths.active->begin_removal();
   for (auto& key : beyond)
     kept->remove(key);
-  if (!beyond.empty())
-    paths.all_kept->folders.post(paths.shard, kept->list());
+  if (is_short)
+    paths.active->end_removal();
+  paths.all_kept->folders.post(paths.shard, kept->list());
 }
 
 old_logs executor_files_state::find(const find_old_logs& x) const {

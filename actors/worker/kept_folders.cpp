@@ -100,10 +100,7 @@ std::vector<kept_folder> kept_folders::list() {
 }
 
 void kept_folders::remove(const attempt_key& key) {
-  auto found = all_.extract(key);
-  if (!found)
-    return;
-  if (found.mapped().has_outputs)
+  if (all_.extract(key).mapped().has_outputs)
     log::warn("executor removes the folder of {}, with the outputs in it",
               to_string(key));
   // Remove the record first, so that no attempt takes over a partly deleted

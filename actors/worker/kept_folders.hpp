@@ -43,7 +43,11 @@ public:
   /// Returns the folders, as they are on the disk now.
   std::vector<kept_folder> list();
 
-  /// Does nothing if the folder is not one of these.
+  bool contains(const attempt_key& key) const {
+    return all_.contains(key);
+  }
+
+  /// @pre `contains(key)`
   void remove(const attempt_key& key);
 
   std::filesystem::path path_of(const attempt_key& key) const {

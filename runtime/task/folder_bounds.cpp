@@ -78,6 +78,8 @@ public:
 
   /// Nobody pays for a larger user whose files cannot be removed.
   void free_disk_space() {
+    if (disk_.is_recovering)
+      return;
     auto queue = queue_of([](const ranked_folder&) { return true; });
     for (auto& [user, bytes] : disk_.running)
       queue.charge(user, bytes);

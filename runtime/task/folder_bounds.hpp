@@ -54,6 +54,8 @@ struct disk_capacity {
   uint64_t free_bytes = 0;
   /// What running attempts use. Needed only below `target_free_bytes`.
   bytes_by_user running{};
+  /// Files were just removed for space, which may not show as free yet.
+  bool is_recovering = false;
 };
 
 /// Returns the free space that running commands should have.

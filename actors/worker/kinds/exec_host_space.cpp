@@ -108,11 +108,11 @@ void exec_host_state::discard_files(exec_attempt& x,
   std::error_code err;
   std::filesystem::create_directories(trash, err);
   trash /= x.start.folder.filename();
+  options.active->begin_removal();
   if (!keeps_folder) {
     log::warn("{} removes the folder of {}, which has filled the disk", name,
               to_string(x.start.key));
     end.mutable_error()->mutable_message()->append(removed_folder_hint);
-    options.active->add(trash, {options.active->user_of(x.start.folder)});
     std::filesystem::rename(x.start.folder, trash, err);
     if (err) // On a full disk, even that may fail.
       remove_folder(x.start.folder);
@@ -121,7 +121,7 @@ void exec_host_state::discard_files(exec_attempt& x,
   auto remove = [folder = x.start.folder, trash, active = options.active] {
     remove_temporary_folder(folder);
     remove_folder(trash);
-    active->remove(trash);
+    active->end_removal();
   };
   if (!options.threads || !run_in_own_thread(remove))
     remove();

@@ -119,6 +119,8 @@ CAF_TEST(nobody loses a folder for the running attempt of a larger user) {
   bounds.wanted_bytes = 0;
   disk.running.clear();
   CAF_CHECK(removed() == "1.1 2.1 ");
+  disk.is_recovering = true;
+  CAF_CHECK(removed().empty());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
