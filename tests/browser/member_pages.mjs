@@ -58,10 +58,11 @@ for (const [who, all] of Object.entries(visits)) {
     // Each change of page replaces the whole of `main` at the next frame.
     await page.evaluate(() => new Promise((go) => { requestAnimationFrame(() => requestAnimationFrame(go)); }));
     await page.waitForFunction((x) => x.test(document.querySelector('main')?.innerText), loaded);
-    if (pictures) await page.screenshot({ path: `${pictures}/${who}-${hash.replace(/\W/g, '-')}.png`, fullPage: true });
+    await page.waitForFunction(() => !document.querySelector('main').innerText.includes('…'));
+    if (pictures) await page.screenshot({ path: `${pictures}/${who}-${hash.replace(/\W/g, '-')}.png` });
     const buttons = await page.locator('main :is(.actions, .buttons, .tabs) > button:not(.link)').allTextContents();
     assert.deepEqual(buttons, expected);
-    assert.doesNotMatch(await page.locator('main').innerText(), who === 'ann' ? /undefined|NaN|…|two\// : /undefined|NaN/);
+    assert.doesNotMatch(await page.locator('main').innerText(), /undefined|NaN|two\//);
     assert.deepEqual(problems, []);
   }
   await page.close();
