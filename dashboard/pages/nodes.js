@@ -116,7 +116,8 @@ function RunsHere({ name }) {
     ${reply && !tasks.length && !services.length && html`<${Empty}>Nothing.<//>`}
     ${tasks.map((x) => html`<a class="look" key=${x.id} href="#/tasks/${x.id}"><${Mark} state=${x.state} />
       <span>${titleOf(x)} <span class="soft">${x.owner}</span></span>
-      <span class="soft">${x.usage && `${describeUsage(x.usage)}, `}${Math.floor(x.progress?.percent ?? 0)}% done</span>
+      <span class="soft">${x.usage && `${describeUsage(x.usage)}, `}
+        ${x.product && `${Math.floor(x.progress?.percent ?? 0)}% done`}</span>
       </a>`)}
     ${reply?.next && html`<p class="inside soft">These are the newest ${tasks.length}.</p>`}
     ${services.map((x) => html`<a class="look" key=${x.spec.name} href="#/services/${x.spec.name}">

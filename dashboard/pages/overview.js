@@ -87,7 +87,7 @@ function Running() {
     <table><tbody>${tasks.map((x) => html`<tr key=${x.id}>
       <td class="cut"><a href="#/tasks/${x.id}">${titleOf(x)}</a> <span class="soft">${x.progress?.message}</span></td>
       <td class="wide soft">${x.node}</td>
-      <td><${Done} percent=${x.progress?.percent} width="130px" /></td>
+      <td>${x.product && html`<${Done} percent=${x.progress?.percent} width="130px" />`}</td>
       <td class="num wide"><${Ago} ms=${x.submittedMs} /></td></tr>`)}</tbody></table><//>`;
 }
 

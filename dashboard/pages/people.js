@@ -13,7 +13,8 @@ import { bytes, count } from '../words.js';
 const ofCap = (held, cap, show) => (cap === undefined ? held : `${held} of ${show(cap)}`);
 
 /** @param {string | number | undefined} cap @param {(x: any) => string} show */
-const capOrNone = (cap, show) => (cap === undefined ? html`<span class="soft">no cap</span>` : show(cap));
+const capOrNone = (cap, show) => (cap === undefined ? html`<span class="soft">no cap</span>`
+  : `at most ${show(cap)}`);
 
 /** @param {{x: Json}} props */
 const Product = ({ x: { name, held = {}, limits = {} } }) => html`<tr>

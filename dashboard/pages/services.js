@@ -39,10 +39,11 @@ function Row({ x, regenerations, traffic }) {
     <td><${State} state=${serviceState(x)} word=${readyOf(x)} /></td>
     <td class="wide">${x.revision}${x.failed && html` <span class="cause">${x.failed.revision} failed</span>`}</td>
     <td class="wide soft">${x.places?.map((y) => y.node || y.why).join(', ')}</td>
-    <td class="num">${rateOf(traffic)}</td><td class="num wide">${traffic?.ms > 0 && took(traffic.ms)}</td>
+    ${!isMember() && html`<td class="num">${rateOf(traffic)}</td>
+      <td class="num wide">${traffic?.ms > 0 && took(traffic.ms)}</td>`}
     <td class="num">${memory && bytes(memory.vital.value)}</td>
     <td><${Spark} values=${memory?.values} limit=${Number(memoryLimit ?? 0)} label="memory" /></td>
-    <td>${last ? html`<${Ago} ms=${last.steps[0].atMs} /> ago` : html`<span class="soft">never</span>`}</td></tr>`;
+    <td>${last ? html`<${Ago} ms=${last.steps[0].atMs} /> ago` : x.revision && html`<span class="soft">never</span>`}</td></tr>`;
 }
 
 export function Services() {
@@ -53,7 +54,8 @@ export function Services() {
     <${Section} title="Services" more=${!isMember() && html`<span>requests: through this gateway</span>`}>
     ${live.isWhole && !all.length && html`<${Empty}>There are none. 'coppice service apply FILE' creates some.<//>`}
     <div class="wrap"><table><thead><tr><th>Service</th><th>Ready</th><th class="wide">Revision</th>
-      <th class="wide">Where</th><th class="num">Requests</th><th class="num wide">Took</th><th class="num">Memory</th>
+      <th class="wide">Where</th>${!isMember() && html`<th class="num">Requests</th><th class="num wide">Took</th>`}
+      <th class="num">Memory</th>
       <th></th><th>Regenerated</th></tr></thead><tbody>${all.map((x) => html`<${Row} key=${x.spec.name} x=${x}
         regenerations=${live.regenerations.regenerations ?? []} traffic=${traffic?.get(x.spec.name)} />`)}
     </tbody></table></div><//></main>`;

@@ -21,7 +21,7 @@ const messageOf = (x) => causeOf(x) ?? x.progress?.message ?? (x.usage && descri
 
 const Row = (x) => html`<${State} state=${shownState(x)} /><span class="mono soft" role="cell">${x.id}</span>
   <span role="cell">${titleOf(x)}</span><span class="soft" role="cell">${x.product}</span>
-  ${hasEnded(x.state) && x.state !== 'FAILED' ? html`<span role="cell"></span>`
+  ${!x.product || (hasEnded(x.state) && x.state !== 'FAILED') ? html`<span role="cell"></span>`
     : html`<${Done} percent=${x.progress?.percent} state=${x.state} />`}
   <span class="soft" role="cell" title=${causeOf(x)}>${messageOf(x)}</span>
   <span class="soft" role="cell">${hasEnded(x.state) ? html`<${When} ms=${x.changedMs} />` : x.node}</span>

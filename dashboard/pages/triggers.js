@@ -58,8 +58,8 @@ function Row({ item, isNamed, again }) {
   const next = Number(nextMs) ? html`<span title=${date(nextMs)}>${until(nextMs)}</span>`
     : html`<span class="soft">${trouble ? '' : 'on its event'}</span>`;
   return html`<tr ref=${row} aria-current=${isNamed ? 'true' : null}>
-    <td><b>${name}</b> <span class="soft" title="Owner">${definition.owner}</span>
-      ${trouble && html`<div class="soft">${trouble}</div>`}</td>
+    <td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}</td>
+    <td class="wide soft">${definition.owner}</td>
     <${LastRunCells} last=${last} href=${last?.id && `#/tasks/${last.id}`} />
     <td class="whole"><code>${when.text}</code> <span class="soft">${when.zone}</span></td>
     <td class="soft cut">${doesOf(trigger)}</td>
@@ -72,12 +72,13 @@ function Row({ item, isNamed, again }) {
     : html`<${Action} name="Pause" path="${path}/pause" done=${again}
         what="It does not start anything until it is resumed." />`)}
       <${Action} name="Fire" path="${path}/fire" done=${again} what="It fires once now, in addition to its schedule." />
-    </td></tr><${CauseRow} of=${last} columns=${10} />`;
+    </td></tr><${CauseRow} of=${last} columns=${11} />`;
 }
 
 /** @param {{items: Json[], isNamed?: (x: Json) => boolean, again: () => void}} props */
 const Table = ({ items, isNamed, again }) => html`
-  <div class="wrap"><table><thead><tr><th>Trigger</th><th>Last run</th><th>Started</th><th class="num">Took</th>
+  <div class="wrap"><table><thead><tr><th>Trigger</th><th class="wide">Owner</th>
+    <th>Last run</th><th>Started</th><th class="num">Took</th>
     <th>When</th><th>Does</th><th class="wide">Where</th><th>Last firings</th><th>Next</th><th></th>
   </tr></thead>
   <tbody>${items.map((x) => html`

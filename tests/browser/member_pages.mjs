@@ -25,7 +25,7 @@ const visits = {
     [`flows/${ann.run}`, /Timeline/, ['Change', 'Try again', 'Use latest flow', 'Rerun from here']],
     [`flows/${bo.run}`, /Timeline/, []],
     [`flows/${cy.run}`, /not in your products/, []],
-    ['triggers', /one\/nightly-bo bo/, ['Pause', 'Fire', 'Fire']],
+    ['triggers', /one\/nightly-bo\s+bo/, ['Pause', 'Fire', 'Fire']],
     ['services', /web-cy/, []],
     ['services/web-ann', /Owner: ann[^]*Revisions/, ['Regenerate', 'Move']],
     ['services/web-bo', /Owner: bo[^]*Revisions/, []],
