@@ -177,7 +177,7 @@ await check('lists of flows and triggers give the cause, and lead to it', async 
   const lastCause = page.getByRole('link', { name: cause }).and(page.locator('.cause'));
   await lastCause.waitFor();
   await page.getByRole('link', { name: 'Triggers' }).click();
-  await page.locator('tr', { hasText: /bank\/pricing\s*failed.*\d\d:\d\d.*\dm?s/ }).waitFor();
+  await page.locator('tr', { hasText: /bank\/pricing\s*\S+\?\s*failed.*\d\d:\d\d.*\dm?s/ }).waitFor();
   await lastCause.click();
   await traceback(page).waitFor();
   await page.close();
