@@ -101,10 +101,11 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
-  /// A task and a distributed job were changed while they ran.
+  /// A task and a distributed job were changed while they ran. One product has
+  /// a calendar of its own, and another a full queue.
   void check_format_28() {
     start();
-    check_tasks(formats / "28/tasks.json", 3);
+    check_tasks(formats / "28/tasks.json", 4);
     CAF_CHECK(says({"task", "1.1.1"}, "before its last change"));
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.2"}).code, 0);
@@ -113,6 +114,10 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.4"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.4"}).code, 0);
     CAF_CHECK(says({"trigger", "list"}, "p/yearly"));
+    CAF_CHECK(says({"trigger", "show", "p/holidays"}, "2030-01-01"));
+    CAF_CHECK(says({"task", "2.1.1"}, "started by bo"));
+    auto more = coppice({"submit", "--product=capped", "--", "true"});
+    CAF_CHECK(more.err.find("waiting") != std::string::npos);
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 };
@@ -125,7 +130,7 @@ constexpr int64_t format_26_at = 1'798'731'721;
 
 constexpr int64_t format_27_at = 1'798'832'531;
 
-constexpr int64_t format_28_at = 1'798'904'525;
+constexpr int64_t format_28_at = 1'798'943'058;
 
 } // namespace
 
