@@ -115,9 +115,9 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.4"}).code, 0);
     CAF_CHECK(says({"trigger", "list"}, "p/yearly"));
     CAF_CHECK(says({"trigger", "show", "p/holidays"}, "2030-01-01"));
-    CAF_CHECK(says({"task", "2.1.1"}, "started by bo"));
-    auto more = coppice({"submit", "--product=capped", "--", "true"});
-    CAF_CHECK(more.err.find("waiting") != std::string::npos);
+    CAF_CHECK(says({"task", "2.1.1"}, "started    by bo"));
+    auto more = coppice({"run", "--product=capped", "--", "true"});
+    CAF_CHECK(more.err.find("cap on unfinished tasks") != std::string::npos);
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 };

@@ -42,7 +42,10 @@ struct fixture {
 
 CAF_TEST(the cap counts waiting and running tasks and a sweep as one) {
   fixture x;
-  x.aut.submit(x.aut.item_of("other"));
+  auto other = machine::item();
+  other.set_product("other");
+  other.set_product_number(2);
+  CAF_CHECK(!x.aut.submit(other).has_error());
   auto running = x.aut.leased_task();
   auto sweep = fixture::capped("sweep");
   sweep.set_pieces(100);

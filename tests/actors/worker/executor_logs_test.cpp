@@ -3,6 +3,7 @@
 
 #include "actors/replies.hpp"
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "tests/actors/executor_fixture.hpp"
 
 using namespace coppice;
@@ -201,6 +202,10 @@ CAF_TEST(the executors of all shards together keep no more) {
     write_old_log(key(i), std::chrono::minutes{i});
   script->welcome.set_shards(256);
   start();
+  pass(2s);
+  CAF_CHECK(fs::exists(log_file(key(4))));
+  options.all_kept->logs.post(
+    1, {{key(9), 246 << 10, wall_clock_ms(), disk_user_of("", key(9).task)}});
   pass(2s);
   CAF_CHECK(fs::exists(log_file(key(1))));
   for (uint64_t i = 2; i <= 4; ++i)

@@ -235,7 +235,8 @@ CAF_TEST(only what changes nothing is for viewers) {
     CAF_MESSAGE(std::string{x.operation});
     auto is_open = x.path == "/healthz" || x.path == "/readyz";
     CAF_CHECK_EQUAL(x.least == proto::TOKEN_ROLE_UNKNOWN, is_open);
-    CAF_CHECK_EQUAL(x.method == "GET", x.least <= proto::VIEWER);
+    CAF_CHECK_EQUAL(x.method == "GET" && x.path != "/v1/people",
+                    x.least <= proto::VIEWER);
   }
 }
 

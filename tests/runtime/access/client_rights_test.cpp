@@ -47,7 +47,8 @@ CAF_TEST(each role may send these requests and no others) {
               "tree",     "service_log", "node_tasks",    "flows",
               "triggers", "firings",     "shards",        "credentials",
               "renew",    "read_files",  "outputs",       "task_regenerations",
-              "usage",    "sign_in",     "series",        "environments"});
+              "usage",    "sign_in",     "series",        "environments",
+              "caller"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
   may.insert({"submit",         "cancel",         "retry",
               "retry_latest",   "hold",           "lease_tasks",
