@@ -31,6 +31,7 @@
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/guarded.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/stable_hash.hpp"
@@ -364,9 +365,10 @@ private:
     options.disk = disk_;
     options.files = files_;
     options.room = work_disk_of(config_, files_);
-    options.has_other_disk_users = [this] {
+    options.has_other_disk_users = [this](const auto& dir) {
       return !services_->empty()
-             || (config_.node.roles.manager && has_one_disk(config_));
+             || (config_.node.roles.manager
+                 && device_of(dir) == device_of(config_.data.dir));
     };
     options.environments = environments_;
     options.holds_exits = !config_.fleet().empty();

@@ -3,8 +3,10 @@
 
 #include "actors/worker/disk_users.hpp"
 
+#include "actors/worker/kinds/small_file.hpp"
 #include "actors/worker/temporary_folder.hpp"
 #include "runtime/os/folder_walk.hpp"
+#include "runtime/share/owner.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,7 +22,6 @@ namespace fs = std::filesystem;
 
 namespace {
 
-/// A symbolic link whose target is the name, because that takes no disk block.
 constexpr auto user_mark = ".coppice-user";
 
 int64_t to_nanoseconds(const timespec& x) {
@@ -32,7 +33,7 @@ int64_t to_nanoseconds(const timespec& x) {
 void mark_user(const fs::path& folder, const std::string& user) {
   // Without the mark, the files count by their product.
   if (!user.empty())
-    std::ignore = ::symlink(user.c_str(), (folder / user_mark).c_str());
+    std::ignore = write_small_file(folder / user_mark, user);
 }
 
 void remove_user_mark(const fs::path& folder) {
@@ -40,8 +41,8 @@ void remove_user_mark(const fs::path& folder) {
 }
 
 std::string marked_user(const fs::path& folder, const task_id& task) {
-  std::error_code ignored;
-  return disk_user_of(fs::read_symlink(folder / user_mark, ignored), task);
+  auto name = read_small_file(folder / user_mark, max_owner_bytes, ::geteuid());
+  return disk_user_of(name ? name.value() : "", task);
 }
 
 void active_folders::add(const fs::path& folder, entry x) {
@@ -88,16 +89,18 @@ bool active_folders::is_recovering() const {
 disk_reading active_folders::measure(const fs::path& disk, int pause_factor) {
   const std::lock_guard guard{measuring_};
   auto began = std::chrono::steady_clock::now();
-  if (began < last_at_ + pause_factor * last_.took)
-    return last_;
-  last_ = {free_bytes_in(disk)};
+  auto device = device_of(disk);
+  auto& last = last_[device];
+  if (began < last.ended_at + pause_factor * last.took)
+    return last;
+  last = {free_bytes_in(disk)};
   for (auto& [folder, x] : entries_.with(std::identity{}))
-    last_.attempts.push_back(measure_attempt(folder, x));
+    last.attempts.push_back(measure_attempt(folder, x, device));
   // Files that were removed meanwhile are missing from the sizes.
-  last_.free_bytes = std::max(last_.free_bytes, free_bytes_in(disk));
-  last_at_ = std::chrono::steady_clock::now();
-  last_.took = last_at_ - began;
-  return last_;
+  last.free_bytes = std::max(last.free_bytes, free_bytes_in(disk));
+  last.ended_at = std::chrono::steady_clock::now();
+  last.took = last.ended_at - began;
+  return last;
 }
 
 int64_t file_time_ns() {
@@ -107,13 +110,10 @@ int64_t file_time_ns() {
 }
 
 attempt_size measure_attempt(const fs::path& folder,
-                             const active_folders::entry& x) {
+                             const active_folders::entry& x, dev_t device) {
   attempt_size out{x.user, x.launch_id};
-  struct stat top {};
-  if (::stat(folder.c_str(), &top) != 0)
-    return out;
   auto add = [&](const fs::path&, const struct stat& info, int) {
-    if (info.st_dev != top.st_dev)
+    if (info.st_dev != device)
       return;
     auto bytes
       = static_cast<uint64_t>(std::max<int64_t>(info.st_blocks, 8)) * 512;
@@ -122,9 +122,12 @@ attempt_size measure_attempt(const fs::path& folder,
     if (to_nanoseconds(info.st_ctim) > x.started_ns)
       out.written_bytes += bytes;
   };
-  for_each_below(temporary_folder_of(folder), add);
+  if (auto temporary = temporary_folder_of(folder);
+      device_of(temporary) == device)
+    for_each_below(temporary, add);
   out.temporary_bytes = out.bytes;
-  for_each_below(folder, add);
+  if (device_of(folder) == device)
+    for_each_below(folder, add);
   if (struct stat info{}; ::stat(x.log_file.c_str(), &info) == 0)
     add(x.log_file, info, 0);
   return out;

@@ -10,6 +10,8 @@
 #include "runtime/task/folder_bounds.hpp"
 #include "runtime/task/log_bounds.hpp"
 
+#include <sys/types.h>
+
 #include <atomic>
 #include <chrono>
 #include <filesystem>
@@ -56,7 +58,7 @@ struct kept_files {
   lists_of_shards<kept_folder> folders;
 };
 
-/// The files of one attempt on the disk of its folder.
+/// The files of one attempt on one disk.
 struct attempt_size {
   std::string user;
   uint64_t launch_id = 0;
@@ -71,6 +73,7 @@ struct disk_reading {
   uint64_t free_bytes = 0;
   std::vector<attempt_size> attempts{};
   std::chrono::steady_clock::duration took{0};
+  std::chrono::steady_clock::time_point ended_at{};
 };
 
 /// The folders of attempts, from their start until they are kept or removed.
@@ -106,8 +109,8 @@ public:
   /// systems report the space as free only after a delay.
   bool is_recovering() const;
 
-  /// Measures all folders. Blocks on the disk.
-  /// @param disk A folder on their disk.
+  /// Measures what the attempts have on one disk. Blocks on that disk.
+  /// @param disk Any folder on it.
   /// @param pause_factor The last reading is reused until this many times its
   ///                     duration has passed.
   disk_reading measure(const std::filesystem::path& disk, int pause_factor);
@@ -118,18 +121,17 @@ private:
   std::atomic<int> removals_ = 0;
   std::atomic<std::chrono::steady_clock::time_point> recovered_at_{};
 
-  /// Guards the members below, and is held during a measurement.
+  /// Guards `last_`, and is held during a measurement.
   std::mutex measuring_;
-  disk_reading last_;
-  std::chrono::steady_clock::time_point last_at_;
+  std::map<dev_t, disk_reading> last_;
 };
 
 /// Returns the time that a file would get if it was written now.
 int64_t file_time_ns();
 
-/// Returns the space that the folders and the log of an attempt take. Each file
-/// takes a block, so that very many empty ones count, too.
+/// Returns the space that the folders and the log of an attempt take on one
+/// disk. Each file takes a block, so that very many empty ones count, too.
 attempt_size measure_attempt(const std::filesystem::path& folder,
-                             const active_folders::entry& x);
+                             const active_folders::entry& x, dev_t device);
 
 } // namespace coppice

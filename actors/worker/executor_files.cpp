@@ -226,7 +226,7 @@ proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
       "the node has no folder of attempt " + std::to_string(x.key.attempt)
         + ": the attempt wrote only its declared outputs, or succeeded more "
           "than a day ago, or its folder was removed because of "
-          "worker.folders_keep or worker.folders_max");
+          "worker.folders_keep, worker.folders_max or a lack of disk space");
   auto found = read_folder(folder, x.what);
   if (!found)
     return refusal(found.error());

@@ -70,13 +70,17 @@ bool is_reusable(const std::filesystem::path& path) {
 
 } // namespace
 
-std::filesystem::path temporary_folder_of(const std::filesystem::path& folder) {
-  static const std::string parent = [] {
+const std::filesystem::path& temporary_folders_root() {
+  static const std::filesystem::path root = [] {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): a node sets no variables.
     auto* x = std::getenv("TMPDIR");
     return std::filesystem::path{x && *x == '/' ? x : "/tmp"} / "";
   }();
-  return fmt::format("{}coppice.{:012x}", parent,
+  return root;
+}
+
+std::filesystem::path temporary_folder_of(const std::filesystem::path& folder) {
+  return fmt::format("{}coppice.{:012x}", temporary_folders_root().native(),
                      stable_hash(folder.native()) & 0xffff'ffff'ffff);
 }
 

@@ -12,6 +12,9 @@ namespace coppice {
 // The private `TMPDIR` of a command. Its name follows from the *folder* of the
 // attempt, so the next incarnation finds it. All functions block on the disk.
 
+/// Returns the folder that contains them all: the node's `TMPDIR`, or /tmp.
+const std::filesystem::path& temporary_folders_root();
+
 /// Returns the path, which is short, because sockets have short names.
 std::filesystem::path temporary_folder_of(const std::filesystem::path& folder);
 

@@ -4,6 +4,7 @@
 #include "config/node/disk_problems.hpp"
 
 #include "config/node/data_folder.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <sys/stat.h>
@@ -46,11 +47,6 @@ std::string user_of_space(const fs::path& file) {
                            : "caches and other data that the node manages";
 }
 
-dev_t device_of(const fs::path& dir) {
-  struct stat info {};
-  return ::stat(dir.c_str(), &info) == 0 ? info.st_dev : 0;
-}
-
 } // namespace
 
 std::string describe_disk_use(const fs::path& dir, uint64_t used_bytes) {
@@ -80,10 +76,6 @@ std::string describe_disk_use(const fs::path& dir, uint64_t used_bytes) {
   return to_valid_utf8(out);
 }
 
-bool has_one_disk(const node_config& x) {
-  return device_of(x.attempts_folder()) == device_of(x.data.dir);
-}
-
 std::vector<std::string> disk_problems(const node_config& x) {
   if (!is_data_folder(x.data.dir))
     return {"its data folder '" + x.data.dir.string()
@@ -103,8 +95,9 @@ std::vector<std::string> disk_problems(const node_config& x) {
                     + describe_disk_use(dir, disk.capacity - disk.free));
   };
   check("data", x.data.dir, x.node.roles.manager);
-  if (x.node.roles.worker && !has_one_disk(x))
-    check("work", x.attempts_folder(), false);
+  if (auto work = x.attempts_folder();
+      x.node.roles.worker && device_of(work) != device_of(x.data.dir))
+    check("work", work, false);
   return out;
 }
 

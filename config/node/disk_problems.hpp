@@ -20,7 +20,4 @@ std::vector<std::string> disk_problems(const node_config& x);
 std::string describe_disk_use(const std::filesystem::path& dir,
                               uint64_t used_bytes);
 
-/// Returns whether the folders of attempts are on the disk of the data folder.
-bool has_one_disk(const node_config& x);
-
 } // namespace coppice

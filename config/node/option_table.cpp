@@ -161,8 +161,8 @@ void add_data(std::vector<option>& xs) {
     [](log_level x) { return std::string{to_string(x)}; }));
   xs.push_back(size(
     {"storage.reserve",
-     "Free disk space below which a manager refuses new work, and a worker "
-     "delays tasks whose inputs do not fit."},
+     "Free disk space below which a manager refuses new work. A worker delays "
+     "tasks whose inputs do not fit, and stops a command that fills its disk."},
     {0, TiB}, [](auto& x) -> auto& { return x.storage.reserve_bytes; }));
   xs.push_back(size(
     {"storage.map_size", "Initial size of the memory map of each database. The "

@@ -24,7 +24,7 @@ constexpr auto reset_marker_folder = "damaged.next";
 
 constexpr std::string_view damaged_folder_prefix = "damaged-";
 
-std::vector<std::string> entries_of(const fs::path& dir) {
+std::vector<std::string> file_names_in(const fs::path& dir) {
   std::vector<std::string> out;
   std::error_code err;
   for (fs::directory_iterator i{dir, err}, end; !err && i != end;
@@ -45,7 +45,7 @@ result<> make_durable_folder(const fs::path& dir) {
 
 replica_records read_replica_records(const fs::path& dir) {
   replica_records out;
-  for (auto& name : entries_of(dir / records_folder_name)) {
+  for (auto& name : file_names_in(dir / records_folder_name)) {
     uint64_t member = 0;
     auto [dot, err]
       = std::from_chars(name.data(), name.data() + name.size(), member);
@@ -98,7 +98,7 @@ result<> set_replicas_aside(const fs::path& dir, uint64_t number) {
 
 std::optional<std::set<std::string>> groups_set_aside(const fs::path& dir) {
   std::optional<std::set<std::string>> out;
-  for (auto& name : entries_of(dir)) {
+  for (auto& name : file_names_in(dir)) {
     if (!name.starts_with(damaged_folder_prefix))
       continue;
     auto& all = out ? *out : out.emplace();
@@ -109,7 +109,7 @@ std::optional<std::set<std::string>> groups_set_aside(const fs::path& dir) {
 
 void discard_set_aside(const fs::path& dir) {
   std::error_code ignored;
-  for (auto& name : entries_of(dir))
+  for (auto& name : file_names_in(dir))
     if (name.starts_with(damaged_folder_prefix))
       fs::remove_all(dir / name, ignored);
 }

@@ -34,6 +34,11 @@ void remove_folder(const std::filesystem::path& folder) {
     log::warn("cannot remove {}: {}", folder.string(), err.message());
 }
 
+dev_t device_of(const std::filesystem::path& path) {
+  struct stat info {};
+  return ::stat(path.c_str(), &info) == 0 ? info.st_dev : 0;
+}
+
 uint64_t free_bytes_in(const std::filesystem::path& dir) {
   std::error_code ignored;
   auto disk = std::filesystem::space(dir, ignored);

@@ -34,4 +34,7 @@ void remove_folder(const std::filesystem::path& folder);
 /// Returns the free space on the disk of *dir*; `UINT64_MAX` if it is unknown.
 uint64_t free_bytes_in(const std::filesystem::path& dir);
 
+/// Returns the disk of *path*; 0 if it is unknown.
+dev_t device_of(const std::filesystem::path& path);
+
 } // namespace coppice

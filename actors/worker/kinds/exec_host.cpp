@@ -4,7 +4,6 @@
 #include "actors/worker/kinds/exec_host.hpp"
 
 #include "actors/worker/kinds/oom_kills.hpp"
-#include "files/copies/work_disk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -121,6 +120,8 @@ void exec_host_state::on_start(start_exec& what) {
   attempts.try_emplace(id, std::move(what), options);
   handle(id, [&](exec_attempt& x) {
     schedule_tick_by(x.look_at = step.now + min_output_check_interval);
+    if (spaces.empty())
+      find_disks();
     options.active->add(
       x.start.folder,
       {disk_user_of(x.start.owner, x.start.key.task), x.start.log_file, id});
@@ -194,7 +195,8 @@ void exec_host_state::on_tick() {
   }
   if (now >= measure_at)
     measure();
-  check_space();
+  for (size_t disk = 0; disk < spaces.size(); ++disk)
+    check_space(disk);
   if (!suspect_folder.empty() && !probe_disk())
     first = std::min<time_point>(first, now + 1s);
   if (!attempts.empty())
@@ -286,8 +288,6 @@ exec_host_actor::behavior_type
 exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
           exec_host_options options) {
   self->state.options = std::move(options);
-  if (auto& room = self->state.options.room)
-    self->state.space.guard = disk_guard{room->reserve_bytes()};
   self->tell = [self] {
     return std::to_string(self->state.attempts.size()) + " commands";
   };
@@ -347,7 +347,9 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
       });
     },
     [st](const memory_read& x) { st->on_memory_read(x); },
-    [st](const space_read& x) { st->on_space_read(x.reading); },
+    [st](const space_read& x) {
+      st->on_space_read(st->spaces[x.disk], x.reading);
+    },
     [st](caf::tick_atom) { st->on_tick(); },
   };
 }

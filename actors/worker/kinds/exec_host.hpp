@@ -100,6 +100,8 @@ struct memory_read {
 
 /// Sent by the thread that has measured the folders of the attempts.
 struct space_read {
+  /// An index into `exec_host_state::spaces`.
+  size_t disk = 0;
   disk_reading reading;
 };
 
@@ -206,8 +208,9 @@ struct exec_host_options {
     = std::make_shared<transfer_warnings>();
   std::shared_ptr<disk_watch> disk = std::make_shared<disk_watch>();
   std::shared_ptr<active_folders> active = std::make_shared<active_folders>();
-  /// Returns whether a manager or a service uses the disk of the attempts.
-  std::function<bool()> has_other_disk_users = [] { return false; };
+  /// Returns whether a manager or a service uses the disk of a folder.
+  std::function<bool(const std::filesystem::path&)> has_other_disk_users
+    = [](auto&) { return false; };
 };
 
 /// Returns the starter for attempts of the kind "exec".
@@ -307,10 +310,11 @@ bool has_full_disk(const exec_attempt& x);
 /// Adds a note to the output of a command.
 void note_in_log(const exec_attempt& x, std::string_view text);
 
-/// What the EXEC_HOST knows about the free space on the disk of the attempts.
+/// What the EXEC_HOST knows about the free space on one disk.
 struct space_watch {
+  std::filesystem::path dir;
   disk_guard guard;
-  /// The free space at the last measurement of the folders.
+  /// The free space at the last measurement of the folders, while that holds.
   uint64_t free_bytes = UINT64_MAX;
   /// When to measure them again, even if there is enough space.
   caf::actor_clock::time_point measure_at{};
@@ -401,17 +405,21 @@ struct exec_host_state {
 
   // -- disk space (exec_host_space.cpp) ---------------------------------------
 
+  /// Fills `spaces`. The work folder must exist.
+  void find_disks();
+
   /// Records that the command of *x* is about to start.
   void begin_watching_space(const exec_attempt& x);
 
   /// Starts measuring the folders of all attempts, if that is due. Removes
   /// caches first if space is short.
-  void check_space();
+  /// @param disk An index into `spaces`.
+  void check_space(size_t disk);
 
-  void on_space_read(const disk_reading& read);
+  void on_space_read(space_watch& space, const disk_reading& read);
 
   /// Returns whether a full disk would harm more than one attempt.
-  bool is_disk_shared() const;
+  bool is_disk_shared(const std::filesystem::path& dir) const;
 
   /// Frees the space of an attempt that has filled the disk. Its folder stays
   /// if that is not needed.
@@ -521,7 +529,9 @@ struct exec_host_state {
 
   command_step step;
 
-  space_watch space;
+  /// The disk of the attempts' folders, and that of their `TMPDIR`s if it is
+  /// another one. Empty without `options.room`.
+  std::vector<space_watch> spaces;
 
   spare_threads file_threads;
 

@@ -243,7 +243,7 @@ void exec_host_state::clean_up(exec_attempt& x,
     update_transfer_warning(x);
     leave_stable_path(x.start.folder, x.has_strays);
   }
-  if (has_filled_disk && is_disk_shared())
+  if (has_filled_disk && is_disk_shared(x.start.folder))
     discard_files(x, end);
   if (!options.room)
     return;

@@ -8,6 +8,7 @@
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/lease/cause.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/worker/folder_rules.hpp"
 
@@ -49,7 +50,8 @@ bool exec_host_state::check_disk_space(exec_attempt& x,
   if (!is_disk_full(disk) || end.out_of_memory())
     return false;
   auto& message = *end.mutable_error()->mutable_message();
-  auto own = measure_attempt(x.start.folder, {"", x.start.log_file});
+  auto own = measure_attempt(x.start.folder, {"", x.start.log_file},
+                             device_of(folder));
   if (has_filled_disk(disk, own.bytes, x.free_bytes_at_start)) {
     message += filled_disk_hint;
     x.temporary_bytes = own.temporary_bytes;

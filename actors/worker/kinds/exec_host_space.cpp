@@ -32,44 +32,71 @@ constexpr uint64_t min_space_change_bytes = uint64_t{1} << 20;
 
 } // namespace
 
+void exec_host_state::find_disks() {
+  if (!options.room)
+    return;
+  auto reserve = options.room->reserve_bytes();
+  spaces.push_back({options.room->dir(), disk_guard{reserve}});
+  auto& temporary = temporary_folders_root();
+  std::error_code err;
+  // It may be a tmpfs that is smaller than the reserve.
+  if (auto size = std::filesystem::space(temporary, err).capacity;
+      !err && device_of(temporary) != device_of(options.room->dir()))
+    spaces.push_back({temporary, disk_guard{std::min(reserve, size / 10)}});
+}
+
 void exec_host_state::begin_watching_space(const exec_attempt& x) {
   options.active->set_start(x.start.folder, file_time_ns());
+  // It may fill the disk to the same level as the command before it.
+  for (auto& space : spaces)
+    space.free_bytes = UINT64_MAX;
   auto runs_already = [&](auto& y) {
     return &y.second != &x && y.second.steps.phase() != command_phase::fetching;
   };
-  if (space.is_measuring || std::ranges::any_of(attempts, runs_already))
+  if (std::ranges::any_of(attempts, runs_already))
     return;
-  space.guard.reset(x.free_bytes_at_start);
-  space.measure_at = step.now + calm_space_interval;
+  for (auto& space : spaces)
+    if (!space.is_measuring) {
+      space.guard.reset(&space == spaces.data() ? x.free_bytes_at_start
+                                                : free_bytes_in(space.dir));
+      space.measure_at = step.now + calm_space_interval;
+    }
 }
 
-void exec_host_state::check_space() {
-  if (!options.room || attempts.empty() || space.is_measuring)
+void exec_host_state::check_space(size_t disk) {
+  auto& space = spaces[disk];
+  if (attempts.empty() || space.is_measuring)
     return;
-  auto free = free_bytes_in(options.room->dir());
+  auto free = free_bytes_in(space.dir);
   auto [low, high] = std::minmax(free, space.free_bytes);
   auto is_short = free < space.guard.min_free_bytes();
+  if (!is_short)
+    space.free_bytes = UINT64_MAX;
   if (step.now < space.measure_at
       && (!is_short || high - low < min_space_change_bytes))
     return;
   space.is_measuring = true;
   // Twice the margin, so that the next write does not make it short again.
-  auto wanted
-    = 2 * (space.guard.min_free_bytes() - options.room->reserve_bytes());
-  auto measure = [is_short, wanted, room = options.room,
+  auto wanted = is_short && disk == 0
+                  ? std::optional{2
+                                  * (space.guard.min_free_bytes()
+                                     - options.room->reserve_bytes())}
+                  : std::nullopt;
+  auto measure = [disk, dir = space.dir, wanted, room = options.room,
                   environments = options.environments, active = options.active,
                   host = caf::actor_cast<exec_host_actor>(self)] {
-    if (is_short)
-      room->clear_caches(wanted);
-    if (is_short && environments)
-      environments->prune(wanted);
-    caf::anon_send(host, space_read{active->measure(room->dir(), 2)});
+    if (wanted)
+      room->clear_caches(*wanted);
+    if (wanted && environments)
+      environments->prune(*wanted);
+    caf::anon_send(host, space_read{disk, active->measure(dir, 2)});
   };
   if (!options.threads || !run_in_own_thread(measure))
     measure();
 }
 
-void exec_host_state::on_space_read(const disk_reading& read) {
+void exec_host_state::on_space_read(space_watch& space,
+                                    const disk_reading& read) {
   space.is_measuring = false;
   space.free_bytes = read.free_bytes;
   space.measure_at
@@ -80,7 +107,7 @@ void exec_host_state::on_space_read(const disk_reading& read) {
         x && x->steps.phase() == command_phase::running)
       running.push_back({y.launch_id, y.user, y.written_bytes});
   auto id = space.guard.find_culprit(read.free_bytes, running);
-  if (!id || !is_disk_shared())
+  if (!id || !is_disk_shared(space.dir))
     return;
   auto& size = *std::ranges::find(read.attempts, *id, &attempt_size::launch_id);
   handle(*id, [&](exec_attempt& x) {
@@ -93,14 +120,14 @@ void exec_host_state::on_space_read(const disk_reading& read) {
   });
 }
 
-bool exec_host_state::is_disk_shared() const {
-  return attempts.size() > 1 || options.has_other_disk_users();
+bool exec_host_state::is_disk_shared(const std::filesystem::path& dir) const {
+  return attempts.size() > 1 || options.has_other_disk_users(dir);
 }
 
 void exec_host_state::discard_files(exec_attempt& x,
                                     proto::FinishCommand::Item& end) {
   auto free = free_bytes_in(x.start.folder);
-  auto min_free = space.guard.min_free_bytes();
+  auto min_free = spaces.empty() ? 0 : spaces[0].guard.min_free_bytes();
   auto keeps_folder = free >= min_free || x.temporary_bytes >= min_free - free;
   // The next incarnation removes what it finds there.
   auto trash = x.start.folder.parent_path();
