@@ -74,6 +74,10 @@ result<proto::StartCommand> process_run_state::command_with(
     add_variable(out, "COPPICE_DATA", folders->data());
   if (start.spec.has_files())
     out.set_working_folder(folders->inputs().string());
+  else if (auto& user = options.rights.user;
+           user && user->home.empty()
+           && !start.spec.environment().contains("HOME"))
+    add_variable(out, "HOME", folders->data());
   if (start.spec.resources().gpus() > 0)
     set_visible_gpus(start.room->devices(), options.has_amd_gpus, out);
   auto done = add_rights(options.rights, start.spec.secrets(), out);

@@ -22,8 +22,10 @@ std::vector<private_file> account_files_for(const proto::CommandUser& user,
   // The task can set HOME to any text.
   auto is_safe
     = home.starts_with('/') && home.find_first_of(":\n") == std::string::npos;
-  add("passwd", fmt::format("{}:*:{}:{}::{}:/bin/sh\n", user.made_up_name(),
-                            user.uid(), user.gid(), is_safe ? home : "/"));
+  // git commits only for a user with a full name.
+  add("passwd",
+      fmt::format("{0}:*:{1}:{2}:{0}:{3}:/bin/sh\n", user.made_up_name(),
+                  user.uid(), user.gid(), is_safe ? home : "/"));
   // Not the member's name, which sudoers might know as a group.
   add("group", fmt::format("member-{0}:*:{0}:\n", user.gid()));
   return out;
