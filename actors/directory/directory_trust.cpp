@@ -97,7 +97,9 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
   auto read = read_cluster([&](const table_view& view) {
     known.trust = get_trust(view);
     known.rows = get_credentials(view);
-    if (x.trust().has_revoke())
+    // The tokens of a member end with the member.
+    if (x.trust().has_revoke()
+        && !get_person(view, x.trust().revoke()).is_member())
       remaining
         = describe_surviving_tokens(get_tokens(view), x.trust().revoke());
     for (auto& row : get_managers(view))
