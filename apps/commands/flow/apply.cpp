@@ -204,6 +204,21 @@ bool fetch_known_definitions(context& ctx, const proto::DefinitionCommand& x,
   return true;
 }
 
+/// A member's file may have a calendar with the name of a global one, which
+/// other triggers depend on.
+result<> check_take_over(const apply_input& order,
+                         const std::map<std::string, proto::Calendar>& known) {
+  for (auto& x : order.all.put_calendars())
+    if (auto old = known.find(x.name());
+        order.takes_over && old != known.end()
+        && !std::ranges::equal(old->second.dates(), x.dates()))
+      return error{ec::conflict,
+                   "the calendar " + printable(x.name())
+                     + " exists with other dates; rename the one in the file, "
+                       "or apply it without --take-over to replace them"};
+  return ok();
+}
+
 /// Moves the definitions in *from* that differ from the known ones to *to*, and
 /// describes each change.
 /// @param takes_over Moves the others, too.
@@ -328,6 +343,10 @@ exit_code apply_all(context& ctx, apply_input order) {
   proto::Request request;
   request.mutable_change_flows()->set_strict(order.is_strict);
   auto& change = *request.mutable_change_flows()->mutable_change();
+  if (auto okay = check_take_over(order, known.calendars); !okay) {
+    ctx.complain(okay.error().message);
+    return exit_code::refused;
+  }
   std::string summary;
   take_changes(*all.mutable_put(), known.flows, *change.mutable_put(),
                order.takes_over, summary);

@@ -100,7 +100,10 @@ def check_flows_of_members(x):
     for who in "bo", "olga", "ada":
         for text in outer, trigger:
             x.refuses("belongs to the member ann", "apply", "-", text=text, client=who)
-    x.ask("apply", "--take-over", "-", text=inner, client="olga")
+    calendar = '[calendar.holidays]\ndates = ["2030-01-0{}"]\n'.format
+    x.ask("apply", "-", text=calendar(1), client="olga")
+    x.refuses("exists with other dates", "apply", "--take-over", "-", text=inner + calendar(2), client="olga")
+    x.ask("apply", "--take-over", "-", text=inner + calendar(1), client="olga")
     x.ask("apply", "-", text=outer, client="olga")
     run = x.run("flow", "start", "one/outer", "--wait", client="olga").stdout.split()[0]
     x.ask("flow", "remove", "one/inner", client="olga")
@@ -139,6 +142,8 @@ def check_queue_cap(x):
     x.ask(*submit(), client="guest")
     assert "guest still has 1 waiting and 0 running" in x.run("tls", "revoke", "guest").stderr
     x.ask("cancel", "--owner=guest")
+    x.ask("token", "create", "robot", "--role=member", "--product=two")
+    assert "stay valid" not in x.run("tls", "revoke", "robot").stderr
 
 
 def check_user_names(x):
@@ -146,7 +151,7 @@ def check_user_names(x):
     accounts = pathlib.Path("/etc/passwd").read_text()
     script = 'whoami; id -gn >/dev/null && test "$(getent passwd $(id -u) | cut -d: -f6)" = "$HOME" && ls /proc/self/fd'
     assert x.shell("ann", script).split()[:2] == ["ann", "0"]
-    assert x.shell("ann", "getent passwd ann | cut -d: -f6-", "--env=HOME=/a:b") == "/:/bin/sh\n"
+    assert x.shell("ann", "getent passwd ann | cut -d: -f5-", "--env=HOME=/a:b") == "ann:/:/bin/sh\n"
     x.ask("tls", "join", x.first.address, x.invite("client", "daemon", "member", "--product=two"), client="daemon")
     assert x.shell("daemon", "whoami").startswith("daemon-19")
     assert pathlib.Path("/etc/passwd").read_text() == accounts
@@ -158,7 +163,7 @@ def check_user_names(x):
 def check_services_and_environments(x):
     """Members regenerate their own services, and list and remove their own environments."""
     x.ask("service", "apply", "--wait", "-", client="ann",
-          text="[service.web]\ncommand = sleep 600\nport = none\nmin_healthy = 0s")
+          text="[service.web]\ncommand = sh -c 'touch ~/file && sleep 600'\nport = none\nmin_healthy = 200ms")
     x.refuses("belongs to ann", "regenerate", "web", client="bo")
     x.forbids("ann", "regenerate", "a")
     x.ask("regenerate", "web", "--wait", client="ann")
@@ -195,6 +200,9 @@ def check_runaway_files(x):
         os.posix_fallocate(filler.fileno(), 0, shutil.disk_usage(x.folder).free - (90 << 20))
         x.shell("bo", "head -c 1M /dev/zero >small; sleep 1")
     (x.folder / "filler").unlink()
+    script = "while :; do head -c 2M /dev/zero >>$TMPDIR/file; sleep 0.02; done"  # That is on another disk.
+    task = x.task(x.run("run", "--wait", "--attempts=1", "--", "sh", "-c", script, client="cy").stdout.strip())
+    assert "filling the disk" in task["cause"] and "was removed" not in task["cause"], task
     model = x.run("run", "--wait", "--attempts=1", "--", "sh", "-c", "echo weights >model; false", client="ann")
     for script in "while :; do head -c 8M /dev/zero >>file; sleep 0.1; done", "cat /dev/zero >file; sleep 600":
         done = x.run("run", "--wait", "--attempts=2", "--", "sh", "-c", script, client="cy")
@@ -203,6 +211,7 @@ def check_runaway_files(x):
     assert " model" in x.ask("files", model.stdout.strip(), "--attempt=last", client="ann")
     go.touch()
     x.ask("watch", waiting)
+    eventually(lambda: x.run("run", "--wait", "--", "true").returncode == 0, "the manager's recovery")
 
 
 def check_budgets(x):
@@ -278,10 +287,11 @@ def main():
         folder = pathlib.Path(name)
         folder.chmod(0o755)
         binary = shutil.copy(sys.argv[1], folder / "coppice")  # Where all users can run it.
-        disk = folder / "disk"
-        disk.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", "size=300m,mode=755", "none", disk], check=True)
-        os.environ.update(PATH=f"{folder}:/usr/bin:/bin")
+        disk, temporary = folder / "disk", folder / "tmp"
+        for path, options in (disk, "size=300m,mode=755"), (temporary, "size=50m"):
+            path.mkdir()
+            subprocess.run(["mount", "-t", "tmpfs", "-o", options, "none", path], check=True)
+        os.environ.update(PATH=f"{folder}:/usr/bin:/bin", TMPDIR=str(temporary))
         try:
             with Lab(binary, disk / "cluster", 7400, "a", node_roles="manager,worker,gateway", worker_user="nobody",
                      worker_slots=8, http_dashboard="none", storage_reserve="80MiB", cluster_shards=2,
@@ -294,7 +304,7 @@ def main():
                         print(check.__doc__, flush=True)
                         check(x)
         finally:
-            subprocess.run(["umount", "--lazy", disk], check=True)
+            subprocess.run(["umount", "--lazy", disk, temporary], check=True)
     return 0
 
 
