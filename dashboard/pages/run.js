@@ -96,7 +96,8 @@ const Actions = ({ id, run, person }) => {
         what="Jobs that succeeded are kept. The others run again, as the flow defines them now." />`;
   }
   return mayStop(run) && html`${person && html`<${Action} name="Approve ${person.name}"
-      path="v1/tasks/${person.id}/resume" isAllowed=${mayChange(run)} what="The run continues after '${person.name}'." />`}
+      path="v1/tasks/${person.id}/resume" isAllowed=${mayChange(run)}
+      what="The run continues after '${person.name}'." />`}
     <${Change} task=${run} />${run.paused
     ? html`<${Action} name="Resume" path="${path}/resume" what="Its jobs start again when they are due." />`
     : html`<${Action} name="Pause" path="${path}/pause" what="No further jobs start; running ones continue." />`}

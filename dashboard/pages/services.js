@@ -43,7 +43,8 @@ function Row({ x, regenerations, traffic }) {
       <td class="num wide">${traffic?.ms > 0 && took(traffic.ms)}</td>`}
     <td class="num">${memory && bytes(memory.vital.value)}</td>
     <td><${Spark} values=${memory?.values} limit=${Number(memoryLimit ?? 0)} label="memory" /></td>
-    <td>${last ? html`<${Ago} ms=${last.steps[0].atMs} /> ago` : x.revision && html`<span class="soft">never</span>`}</td></tr>`;
+    <td>${last ? html`<${Ago} ms=${last.steps[0].atMs} /> ago`
+    : x.revision && html`<span class="soft">never</span>`}</td></tr>`;
 }
 
 export function Services() {
