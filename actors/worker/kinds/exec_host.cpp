@@ -347,9 +347,7 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
       });
     },
     [st](const memory_read& x) { st->on_memory_read(x); },
-    [st](const space_read& x) {
-      st->on_space_read(st->spaces[x.disk], x.reading);
-    },
+    [st](const space_read& x) { st->on_space_read(x.disk, x.reading); },
     [st](caf::tick_atom) { st->on_tick(); },
   };
 }

@@ -257,6 +257,8 @@ struct exec_attempt {
   uint64_t free_bytes_at_start = 0;
   /// The size of its `TMPDIR` when it was found to fill the disk.
   uint64_t temporary_bytes = 0;
+  /// The disk that it was filling is not the disk of its folder.
+  bool has_filled_other_disk = false;
 
   /// The command's process; the pid is 0 until it has started. Its peak memory
   /// is kept up to date.
@@ -416,7 +418,7 @@ struct exec_host_state {
   /// @param disk An index into `spaces`.
   void check_space(size_t disk);
 
-  void on_space_read(space_watch& space, const disk_reading& read);
+  void on_space_read(size_t disk, const disk_reading& read);
 
   /// Returns whether a full disk would harm more than one attempt.
   bool is_disk_shared(const std::filesystem::path& dir) const;

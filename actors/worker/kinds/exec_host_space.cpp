@@ -95,8 +95,8 @@ void exec_host_state::check_space(size_t disk) {
     measure();
 }
 
-void exec_host_state::on_space_read(space_watch& space,
-                                    const disk_reading& read) {
+void exec_host_state::on_space_read(size_t disk, const disk_reading& read) {
+  auto& space = spaces[disk];
   space.is_measuring = false;
   space.free_bytes = read.free_bytes;
   space.measure_at
@@ -112,6 +112,7 @@ void exec_host_state::on_space_read(space_watch& space,
   auto& size = *std::ranges::find(read.attempts, *id, &attempt_size::launch_id);
   handle(*id, [&](exec_attempt& x) {
     x.temporary_bytes = size.temporary_bytes;
+    x.has_filled_other_disk = disk != 0;
     x.steps.on_fills_disk(
       step, "it was stopped because it was filling the disk of its node: it "
             "had written "
@@ -128,7 +129,8 @@ void exec_host_state::discard_files(exec_attempt& x,
                                     proto::FinishCommand::Item& end) {
   auto free = free_bytes_in(x.start.folder);
   auto min_free = spaces.empty() ? 0 : spaces[0].guard.min_free_bytes();
-  auto keeps_folder = free >= min_free || x.temporary_bytes >= min_free - free;
+  auto keeps_folder = x.has_filled_other_disk || free >= min_free
+                      || x.temporary_bytes >= min_free - free;
   // The next incarnation removes what it finds there.
   auto trash = x.start.folder.parent_path();
   trash.replace_filename("attempts.old");
