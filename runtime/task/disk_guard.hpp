@@ -33,6 +33,11 @@ public:
     return reserve_ + margin_;
   }
 
+  /// Returns how far `min_free_bytes` is above the reserve.
+  uint64_t margin_bytes() const {
+    return margin_;
+  }
+
   /// Records the free space at a time when no command runs.
   void reset(uint64_t free_bytes);
 

@@ -418,6 +418,8 @@ struct exec_host_state {
   /// @param disk An index into `spaces`.
   void check_space(size_t disk);
 
+  void start_measuring_space(size_t disk, bool clears_caches);
+
   void on_space_read(size_t disk, const disk_reading& read);
 
   /// Returns whether a full disk would harm more than one attempt.

@@ -68,29 +68,30 @@ void exec_host_state::check_space(size_t disk) {
   if (attempts.empty() || space.is_measuring)
     return;
   auto free = free_bytes_in(space.dir);
-  auto [low, high] = std::minmax(free, space.free_bytes);
   auto is_short = free < space.guard.min_free_bytes();
   if (!is_short)
     space.free_bytes = UINT64_MAX;
-  if (step.now < space.measure_at
-      && (!is_short || high - low < min_space_change_bytes))
-    return;
+  auto [low, high] = std::minmax(free, space.free_bytes);
+  if (step.now >= space.measure_at
+      || (is_short && high - low >= min_space_change_bytes))
+    start_measuring_space(disk, is_short && disk == 0);
+}
+
+void exec_host_state::start_measuring_space(size_t disk, bool clears_caches) {
+  auto& space = spaces[disk];
   space.is_measuring = true;
   // Twice the margin, so that the next write does not make it short again.
-  auto wanted = is_short && disk == 0
-                  ? std::optional{2
-                                  * (space.guard.min_free_bytes()
-                                     - options.room->reserve_bytes())}
-                  : std::nullopt;
-  auto measure = [disk, dir = space.dir, wanted, room = options.room,
-                  environments = options.environments, active = options.active,
-                  host = caf::actor_cast<exec_host_actor>(self)] {
-    if (wanted)
-      room->clear_caches(*wanted);
-    if (wanted && environments)
-      environments->prune(*wanted);
-    caf::anon_send(host, space_read{disk, active->measure(dir, 2)});
-  };
+  auto wanted = 2 * space.guard.margin_bytes();
+  auto measure
+    = [disk, dir = space.dir, clears_caches, wanted, room = options.room,
+       environments = options.environments, active = options.active,
+       host = caf::actor_cast<exec_host_actor>(self)] {
+        if (clears_caches)
+          room->clear_caches(wanted);
+        if (clears_caches && environments)
+          environments->prune(wanted);
+        caf::anon_send(host, space_read{disk, active->measure(dir, 2)});
+      };
   if (!options.threads || !run_in_own_thread(measure))
     measure();
 }
