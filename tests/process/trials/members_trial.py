@@ -267,11 +267,16 @@ def check_revocation(x):
     eventually(lambda: json.loads(x.ask("service", "show", x.ann.service, "--json")).get("stopped"), "its stop")
 
 
-def main():
+def isolate_as_root():
+    """Restarts the trial with its own mounts and network. Returns whether that is possible."""
     if os.geteuid() == 0 and "COPPICE_OWN_MOUNTS" not in os.environ:
         environment = {**os.environ, "COPPICE_OWN_MOUNTS": "1"}
         os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], environment)
-    if os.geteuid() != 0 or not enter_namespace():
+    return os.geteuid() == 0 and enter_namespace()
+
+
+def main():
+    if not isolate_as_root():
         print("SKIPPED: it needs root and a network namespace")
         return SKIPPED
     with tempfile.TemporaryDirectory(prefix="coppice-members-") as name:

@@ -17,8 +17,7 @@ import sys
 import tempfile
 
 from clocked_cluster import SKIPPED, eventually
-from members_trial import Lab
-from secure_cluster import enter_namespace
+from members_trial import Lab, isolate_as_root
 
 PEOPLE = {"ann": ["member", "--product=one"], "bo": ["member", "--product=one"], "cy": ["member", "--product=two"],
           "olga": ["operator"], "otto": ["operator"], "ada": ["admin"], "vic": ["viewer"]}
@@ -277,10 +276,7 @@ CHECKS = [
 
 
 def main():
-    if os.geteuid() == 0 and "COPPICE_OWN_MOUNTS" not in os.environ:
-        environment = {**os.environ, "COPPICE_OWN_MOUNTS": "1"}
-        os.execvpe("unshare", ["unshare", "--mount", sys.executable, *sys.argv], environment)
-    if os.geteuid() != 0 or not enter_namespace():
+    if not isolate_as_root():
         print("SKIPPED: it needs root and a network namespace")
         return SKIPPED
     with tempfile.TemporaryDirectory(prefix="coppice-neighbours-") as name:
