@@ -12,7 +12,7 @@ import other_languages
 # The last commit before linting was introduced. Code that already existed in it is not checked.
 BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
 # A commit that has passed CI. Files that have not changed since then are not checked again.
-PASSED = "18875a9e6f64e49d34f05f2f908204d02e092d14"
+PASSED = "e413de25e2c42e1b4a8153f176397440f3ee0fc8"
 
 
 def main() -> int:
