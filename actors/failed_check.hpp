@@ -9,6 +9,7 @@
 
 #include <string>
 #include <utility>
+#include <caf/actor_system.hpp>
 
 namespace coppice {
 
@@ -26,6 +27,22 @@ inline bool is_failed_check(const caf::error& x) {
 /// Returns the message that was passed to `failed_check`.
 inline const std::string& text_of_check(const caf::error& x) {
   return x.context().get_as<std::string>(0);
+}
+
+/// Returns whether *x* concerns only the actor that has ended, and neither the
+/// disk nor the process.
+inline bool is_actor_fault(const caf::error& x) {
+  return is_failed_check(x) || x == caf::exit_reason::kill;
+}
+
+/// Says for users why an actor has ended.
+inline std::string describe_end(const caf::actor_system& sys, const caf::error& x) {
+  if (!x)
+    return "it finished";
+  if (x == caf::exit_reason::kill)
+    return "it was killed";
+  auto& details = x.context();
+  return details.match_elements<std::string>() ? details.get_as<std::string>(0) : sys.render(x);
 }
 
 } // namespace coppice

@@ -21,12 +21,21 @@ namespace coppice {
 namespace {
 
 bool outlives_replica(const caf::error& why) {
-  return why == superseded() || why == log_damaged() || is_failed_check(why);
+  return why == superseded() || why == log_damaged() || is_actor_fault(why);
 }
 
 } // namespace
 
 // -- initialization -----------------------------------------------------------
+
+group_state::~group_state() {
+  retired.emplace(0, lead);
+  for (auto& [number, former] : retired)
+    for (auto& [unused, child] : children_of(former))
+      caf::anon_send_exit(child, caf::exit_reason::kill);
+  if (replicator)
+    caf::anon_send_exit(replicator, caf::exit_reason::kill);
+}
 
 void group_state::init(group_options xs, group_contacts ys,
                        std::shared_ptr<log_store> log,
@@ -122,51 +131,51 @@ void group_state::begin_to_lead() {
   options.files.awaits_mark = std::make_shared<std::atomic<bool>>(
     lead.group == files_group && options.files.policy.bucket);
   lead.files = caf::actor_cast<api_actor>(
-    self->spawn<caf::linked>(file_desk, options.files, store, replicator,
+    self->spawn<caf::monitored>(file_desk, options.files, store, replicator,
                              api_actor{contacts.directory}));
   if (lead.group == files_group) {
-    lead.collector = caf::actor_cast<caf::actor>(self->spawn<caf::linked>(
+    lead.collector = caf::actor_cast<caf::actor>(self->spawn<caf::monitored>(
       file_collector, options.files, api_actor{contacts.directory}));
     return;
   }
   if (is_cluster()) {
     // Needs a thread of its own: while it is blocked, nodes look silent to it.
-    lead.centre = options.threads ? self->spawn<caf::detached + caf::linked>(
+    lead.centre = options.threads ? self->spawn<caf::detached + caf::monitored>(
                     information_centre, options.observe, store, replicator)
-                                  : self->spawn<caf::linked>(information_centre,
+                                  : self->spawn<caf::monitored>(information_centre,
                                                              options.observe,
                                                              store, replicator);
     lead.placer
-      = self->spawn<caf::linked>(service_placer, options.place, store,
+      = self->spawn<caf::monitored>(service_placer, options.place, store,
                                  replicator, api_actor{contacts.directory});
     if (contacts.monitor)
       self->send(contacts.monitor, caf::actor_cast<node_listener>(lead.placer));
     lead.regenerator
-      = self->spawn<caf::linked>(regenerator, options.regenerate, store,
+      = self->spawn<caf::monitored>(regenerator, options.regenerate, store,
                                  caf::actor_cast<proposer_actor>(lead.centre));
     lead.triggers = caf::actor_cast<api_actor>(
-      self->spawn<caf::linked>(trigger_scheduler, options.start, store,
+      self->spawn<caf::monitored>(trigger_scheduler, options.start, store,
                                replicator, api_actor{contacts.directory}));
     return;
   }
   lead.tracker
-    = self->spawn<caf::linked>(task_tracker, options.follow, store, replicator);
+    = self->spawn<caf::monitored>(task_tracker, options.follow, store, replicator);
   auto accept = options.accept;
   accept.cluster = api_actor{contacts.directory};
   accept.facts = facts;
   accept.awaits_nodes = static_cast<bool>(contacts.monitor);
-  lead.scheduler = self->spawn<caf::linked>(job_scheduler, accept, store,
+  lead.scheduler = self->spawn<caf::monitored>(job_scheduler, accept, store,
                                             replicator, lead.tracker);
-  lead.flows = caf::actor_cast<run_listener>(self->spawn<caf::linked>(
+  lead.flows = caf::actor_cast<run_listener>(self->spawn<caf::monitored>(
     flow_scheduler, lead.group, store, replicator, lead.scheduler, lead.tracker,
     api_actor{contacts.directory},
     run_limits{.max_payload_bytes = accept.max_payload_bytes}));
   lead.journals
-    = self->spawn<caf::linked>(service_store, lead.group, store, replicator);
+    = self->spawn<caf::monitored>(service_store, lead.group, store, replicator);
   client_desk_options serve;
   serve.group = lead.group;
   serve.lease = options.follow.lease;
-  lead.desk = caf::actor_cast<api_actor>(self->spawn<caf::linked>(
+  lead.desk = caf::actor_cast<api_actor>(self->spawn<caf::monitored>(
     client_desk, serve, store, lead.tracker, lead.scheduler));
   if (facts)
     self->send(lead.tracker, *facts);
@@ -207,26 +216,8 @@ void group_state::on_overdue(uint64_t number) {
 }
 
 void group_state::on_exit(const caf::exit_msg& x) {
-  auto came_from
-    = [&](auto& child) { return child.second.address() == x.source; };
-  auto children = children_of(lead);
-  auto child = std::find_if(children.begin(), children.end(), came_from);
-  if (child != children.end() && !stopping)
-    return on_lead_failure(child->first, x.reason);
-  if (outlives_replica(x.reason))
-    return; // See on_down.
-  // A child may end by itself just before it is told to.
-  if (ending.count(x.source) > 0)
-    return;
-  for (auto& [number, former] : retired) {
-    auto xs = children_of(former);
-    if (std::any_of(xs.begin(), xs.end(), came_from))
-      return;
-  }
-  if (!replicator || x.source == replicator.address()) {
-    self->quit(x.reason); // The linked actors end with it.
-    return;
-  }
+  if (!replicator)
+    return self->quit(x.reason);
   // The replicator goes last: the others report to it. This actor ends with it.
   stopping = true;
   stop(0, lead, x.reason);
@@ -236,6 +227,9 @@ void group_state::on_exit(const caf::exit_msg& x) {
 }
 
 void group_state::on_down(const caf::down_msg& x) {
+  for (auto& [child, handle] : children_of(lead))
+    if (handle.address() == x.source && !stopping)
+      return on_lead_failure(child, x.reason);
   if (!replicator || x.source != replicator.address()) {
     if (ending.erase(x.source) > 0)
       resume_lead();
@@ -249,7 +243,7 @@ void group_state::on_down(const caf::down_msg& x) {
 void group_state::stop(uint64_t retirement, const lead_info& x,
                        const caf::error& why) {
   for (auto& [unused, child] : children_of(x)) {
-    self->unlink_from(child.address());
+    // Monitors it again, because it may have ended already.
     if (ending.emplace(child.address(), retirement).second)
       self->monitor(child);
     self->send_exit(child, why);

@@ -102,6 +102,10 @@ struct group_state {
 
   explicit group_state(group_impl::pointer selfptr) : self(selfptr) {}
 
+  /// Kills the children that are left. They are monitored and not linked,
+  /// because a link would pass the kill of a child on to this actor.
+  ~group_state();
+
   // -- initialization ---------------------------------------------------------
 
   void init(group_options xs, group_contacts ys, std::shared_ptr<log_store> log,
@@ -137,6 +141,9 @@ struct group_state {
 
   /// Replaces all children of the leader.
   proto::Reply restart_lead();
+
+  /// Stops the replica, which then restarts as after a failure.
+  proto::Reply restart_replica();
 
   /// Resumes leadership, once all former children have ended and the tables
   /// have their last proposals.
@@ -236,10 +243,8 @@ struct group_state {
 
   uint32_t lead_restarts = 0;
 
-  /// The leader's child that failed last, and the reason.
-  std::string last_failed;
-
-  std::string last_lead_end;
+  /// The last failure of each of the leader's children, by name.
+  std::map<std::string, std::string> last_failures;
 
   /// The replaced tables. New ones can be opened only when nobody holds these.
   std::weak_ptr<tables> former_store;
@@ -253,8 +258,8 @@ std::vector<std::pair<std::string, caf::actor>> children_of(const lead_info& x);
 /// restarted on the same tables, and holders of their handles look again, as
 /// after a change of leader. Ends if they fail too often. Also ends with the
 /// replicator, whose last writes are in doubt until the process starts and
-/// reads them again, except when its tables were replaced. Failed checks never
-/// end it: they stop the replica for a while.
+/// reads them again, except when its tables were replaced. Failed checks and
+/// kills never end it: they stop the replica for a while.
 /// @param self The actor itself.
 /// @param options Limits and intervals of all children.
 /// @param contacts Actors to inform.

@@ -36,18 +36,11 @@ constexpr std::chrono::milliseconds max_restart_delay = std::chrono::minutes{1};
 void group_state::start_replicator() {
   options.replicate.troubles->set_of(options.replicate.dir, {});
   options.replicate.disk->set_damage(options.replicate.group, {});
-  auto start = [this](auto spawn_options) {
-    return self->spawn<decltype(spawn_options)::value>(
-      state_replicator, options.replicate, log_disk, store);
-  };
-  using detached
-    = std::integral_constant<caf::spawn_options, caf::detached + caf::linked>;
-  using ordinary = std::integral_constant<caf::spawn_options, caf::linked>;
-  replicator = options.threads ? start(detached{}) : start(ordinary{});
+  replicator = options.threads ? self->spawn<caf::detached>(state_replicator, options.replicate, log_disk, store)
+    : self->spawn(state_replicator, options.replicate, log_disk, store);
   lead.replicator = replicator;
   replicator_since_ms = wall_clock_ms();
   stops.started = self->clock().now();
-  // A link is not enough: sending the replicator an exit removes it.
   self->monitor(replicator);
   self->send(replicator, caf::actor_cast<lead_listener>(self));
   if (facts)
@@ -108,7 +101,7 @@ void group_state::replace_replica(const caf::error& why) {
   auto& group = options.replicate.group;
   on_lead({newest.term, 0, false, newest.alone, group});
   ++stops.count;
-  stops.why = text_of_check(why);
+  stops.why = describe_end(self->system(), why);
   stops.rest
     = self->clock().now() - stops.started >= max_restart_delay
         ? first_restart_delay

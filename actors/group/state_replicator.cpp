@@ -392,7 +392,6 @@ void state_replicator_state::fail(const error& why) {
 }
 
 void state_replicator_state::stop(const error& why) {
-  abandon_requests();
   self->quit(failed_check(why.message));
 }
 
@@ -445,10 +444,7 @@ state_replicator_impl::behavior_type state_replicator(
     self->state.on_exit();
     self->quit(std::move(x.reason));
   });
-  self->set_exception_handler([self](std::exception_ptr& x) {
-    self->state.abandon_requests();
-    return caf::scheduled_actor::default_exception_handler(self, x);
-  });
+  
   self->tell = [self] {
     auto& x = *self->state.member;
     return "the log is committed up to " + std::to_string(x.commit_index())

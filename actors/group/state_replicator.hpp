@@ -103,6 +103,11 @@ struct state_replicator_state {
   explicit state_replicator_state(state_replicator_impl::pointer selfptr)
     : self(selfptr) {}
 
+  /// Answers whoever waits, also after a failure.
+  ~state_replicator_state() {
+ abandon_requests();
+ }
+
   // -- initialization ---------------------------------------------------------
 
   /// Continues where the log and the tables ended.

@@ -91,6 +91,11 @@ struct regenerator_state {
     : self(selfptr),
       loop(selfptr) {}
 
+  /// Answers whoever waits, also after a failure.
+  ~regenerator_state() {
+ on_exit();
+ }
+
   // -- initialization ---------------------------------------------------------
 
   void init(regenerator_options xs, std::shared_ptr<const tables> db,

@@ -97,7 +97,6 @@ bool service_placer_state::reload() {
     // Nodes stop what they are not told of: better not to lead than to guess.
     log::error("{} cannot read the services: {}", name,
                to_string(read.error()));
-    on_exit();
     self->quit(caf::make_error(caf::sec::runtime_error));
     return false;
   }
@@ -504,10 +503,7 @@ service_placer(observed_pointer<service_placer_impl, service_placer_state> self,
     self->quit(caf::make_error(caf::sec::runtime_error));
     return service_placer_impl::behavior_type::make_empty_behavior();
   }
-  self->set_exit_handler([self](caf::exit_msg& x) {
-    self->state.on_exit();
-    self->quit(x.reason);
-  });
+  
   return {
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](const node_news& x) { self->state.on_nodes(x); },

@@ -80,6 +80,11 @@ struct service_placer_state {
     : self(selfptr),
       loop(selfptr) {}
 
+  /// Answers whoever waits, also after a failure.
+  ~service_placer_state() {
+ on_exit();
+ }
+
   // -- initialization ---------------------------------------------------------
 
   result<> init(service_placer_options xs, std::shared_ptr<const tables> db,

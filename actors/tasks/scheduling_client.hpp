@@ -125,6 +125,11 @@ struct scheduling_client_state {
   explicit scheduling_client_state(scheduling_client_impl::pointer selfptr)
     : self(selfptr) {}
 
+  /// Answers whoever waits, also after a failure.
+  ~scheduling_client_state() {
+ on_exit();
+ }
+
   // -- initialization ---------------------------------------------------------
 
   void init(scheduling_client_options xs, scheduling_client_contacts ys,

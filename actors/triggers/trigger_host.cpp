@@ -12,6 +12,13 @@
 
 namespace coppice {
 
+namespace {
+
+/// An actor of the node's own cluster may fail while it has a request.
+constexpr auto own_cluster_timeout = std::chrono::seconds{30};
+
+} // namespace
+
 void trigger_host_state::init(trigger_host_options xs) {
   options = std::move(xs);
   alone_from = self->clock().now() + options.patience;
@@ -79,7 +86,7 @@ void trigger_host_state::on_news(const proto::Reply& x) {
 void trigger_host_state::mirror(const proto::FollowReply& x) {
   proto::Request request;
   *request.mutable_mirror() = x;
-  self->request(own, caf::infinite, std::move(request))
+  self->request(own, own_cluster_timeout, std::move(request))
     .then(
       [this, x](const proto::Reply& reply) {
         auto& why = reply.error();
@@ -119,7 +126,7 @@ void trigger_host_state::on_tick() {
     return;
   proto::Request request;
   request.mutable_mirror();
-  self->request(own, caf::infinite, std::move(request))
+  self->request(own, own_cluster_timeout, std::move(request))
     .then([this](const proto::Reply& x) { report(x.mirror()); },
           [this](const caf::error&) { reports = false; });
 }
@@ -143,7 +150,7 @@ void trigger_host_state::report(const proto::MirrorReply& x) {
         }
         proto::Request done;
         *done.mutable_mirror()->mutable_reported() = said.follow().reported();
-        self->request(own, caf::infinite, std::move(done))
+        self->request(own, own_cluster_timeout, std::move(done))
           .then([this](const proto::Reply& rest) { report(rest.mirror()); },
                 failed);
       },

@@ -86,6 +86,11 @@ struct trigger_scheduler_state {
   explicit trigger_scheduler_state(trigger_scheduler_impl::pointer selfptr)
     : self(selfptr) {}
 
+  /// Answers whoever waits, also after a failure.
+  ~trigger_scheduler_state() {
+ on_exit();
+ }
+
   // -- initialization ---------------------------------------------------------
 
   void init(trigger_scheduler_options xs, std::shared_ptr<const tables> db,
