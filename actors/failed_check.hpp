@@ -3,13 +3,13 @@
 
 #pragma once
 
+#include <caf/actor_system.hpp>
 #include <caf/atom.hpp>
 #include <caf/error.hpp>
 #include <caf/make_message.hpp>
 
 #include <string>
 #include <utility>
-#include <caf/actor_system.hpp>
 
 namespace coppice {
 
@@ -36,13 +36,15 @@ inline bool is_actor_fault(const caf::error& x) {
 }
 
 /// Says for users why an actor has ended.
-inline std::string describe_end(const caf::actor_system& sys, const caf::error& x) {
+inline std::string describe_end(const caf::actor_system& sys,
+                                const caf::error& x) {
   if (!x)
     return "it finished";
   if (x == caf::exit_reason::kill)
     return "it was killed";
   auto& details = x.context();
-  return details.match_elements<std::string>() ? details.get_as<std::string>(0) : sys.render(x);
+  return details.match_elements<std::string>() ? details.get_as<std::string>(0)
+                                               : sys.render(x);
 }
 
 } // namespace coppice

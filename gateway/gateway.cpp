@@ -265,17 +265,13 @@ private:
       book->store(std::make_shared<const api::token_book>(x));
       known->release();
     };
-    bridge_ = here.system.spawn(http_bridge, std::move(options));
-    here.hang("http_bridge", caf::actor_cast<caf::actor>(bridge_));
+    supervise(here, "http_bridge", bridge_, http_bridge, options);
     news_desk_options news;
     news.cluster = here.cluster;
-    news_ = here.system.spawn(news_desk, news);
-    here.hang("news_desk", caf::actor_cast<caf::actor>(news_));
-    member_news_ = here.system.spawn(member_feeds, std::move(news));
-    here.hang("member_change_feed", caf::actor_cast<caf::actor>(member_news_));
-    scrapes_
-      = here.system.spawn(metrics_desk, metrics_desk_options{here.cluster});
-    here.hang("metrics_desk", caf::actor_cast<caf::actor>(scrapes_));
+    supervise(here, "news_desk", news_, news_desk, news);
+    supervise(here, "member_change_feed", member_news_, member_feeds, news);
+    supervise(here, "metrics_desk", scrapes_, metrics_desk,
+              metrics_desk_options{here.cluster});
     request_forwarder_options follow;
     follow.cluster = here.cluster;
     follow.gateway = config.node.id;
@@ -291,20 +287,32 @@ private:
       if (is_complete)
         routed->release();
     };
-    routes_
-      = here.system.spawn<caf::detached>(request_forwarder, std::move(follow));
-    here.hang("request_forwarder", caf::actor_cast<caf::actor>(routes_));
-    self_->send(here.monitor, caf::actor_cast<node_listener>(routes_));
+    here.supervise("request_forwarder", [&sys = here.system,
+                                         monitor = here.monitor,
+                                         routes = routes_, follow]() mutable {
+      auto x = sys.spawn<caf::detached>(request_forwarder, follow);
+      follow.is_restart = true;
+      caf::anon_send(monitor, caf::actor_cast<node_listener>(x));
+      return routes.set(x);
+    });
+  }
+
+  /// Starts an actor that restarts alone, and keeps its handle in *out*.
+  static void supervise(const node_surroundings& here, const std::string& name,
+                        const auto& out, auto* actor, const auto& options) {
+    here.supervise(name, [&sys = here.system, out, actor, options] {
+      return out.set(sys.spawn(actor, options));
+    });
   }
 
   template <class Handle>
-  void end(Handle& x) {
-    if (!x)
+  void end(const current_actor<Handle>& x) {
+    auto hdl = caf::actor_cast<caf::actor>(x.get());
+    if (!hdl)
       return;
-    auto hdl = caf::actor_cast<caf::actor>(x);
     self_->send_exit(hdl, caf::exit_reason::user_shutdown);
     self_->wait_for(hdl);
-    x = nullptr;
+    x.set({});
   }
 
   /// Refuses a request, unless its token may be newer than the list of tokens:
@@ -327,7 +335,7 @@ private:
       to->run_at_server(
         [this, kept, to] { serve(std::move(*kept), to, true); });
     };
-    caf::anon_send(bridge_, token_refresh{then, task_token});
+    caf::anon_send(bridge_.get(), token_refresh{then, task_token});
   }
 
   std::optional<forward::destination>
@@ -418,7 +426,7 @@ private:
         what.method == "GET"
         && std::holds_alternative<api::streaming>(what.serve))
       x->may_go_on = access_check(x->request, std::move(who));
-    caf::anon_send(bridge_, std::move(x));
+    caf::anon_send(bridge_.get(), std::move(x));
   }
 
   void serve_news(api::own_news what, const api::routed_call& call,
@@ -427,7 +435,7 @@ private:
     if (what == api::own_news::changes) {
       auto may_go_on = access_check(call, std::move(who));
       caf::anon_send(
-        call.x.role == proto::MEMBER ? member_news_ : news_desk_actor{news_},
+        call.x.role == proto::MEMBER ? member_news_.get() : news_.get(),
         std::make_shared<news_reader>(news_reader{
           std::move(to), std::move(may_go_on), operation, call.x.by}));
       return;
@@ -436,8 +444,8 @@ private:
     auto answer = is_scrape ? show_metrics() : show_traffic();
     answer.operation = operation;
     if (is_scrape)
-      caf::anon_send(scrapes_, std::make_shared<scrape>(
-                                 scrape{std::move(to), std::move(answer)}));
+      caf::anon_send(scrapes_.get(), std::make_shared<scrape>(scrape{
+                                       std::move(to), std::move(answer)}));
     else
       to->respond(std::move(answer));
   }
@@ -510,12 +518,12 @@ private:
     = std::make_shared<std::counting_semaphore<>>(0);
   /// Null unless the configuration asks for one.
   std::unique_ptr<api::access_log> access_log_;
-  http_bridge_impl bridge_;
-  news_desk_impl news_;
+  current_actor<http_bridge_impl> bridge_;
+  current_actor<news_desk_actor> news_;
 
-  news_desk_actor member_news_;
-  metrics_desk_actor scrapes_;
-  request_forwarder_impl routes_;
+  current_actor<news_desk_actor> member_news_;
+  current_actor<metrics_desk_actor> scrapes_;
+  current_actor<request_forwarder_impl> routes_;
   /// Others lock it only briefly.
   std::shared_ptr<http::server> server_;
   std::atomic<const http::server*> serving_ = nullptr;

@@ -128,8 +128,9 @@ void http_bridge_state::publish_tokens() {
     options.on_tokens(all);
 }
 
-std::function<bool()> watch_task_token(const http_bridge_impl& bridge,
-                                       std::string token) {
+std::function<bool()>
+watch_task_token(const current_actor<http_bridge_impl>& bridge,
+                 std::string token) {
   using clock = std::chrono::steady_clock;
   auto is_refused = std::make_shared<std::atomic<bool>>(false);
   token_refresh check{[is_refused](const proto::Error& why) {
@@ -137,11 +138,10 @@ std::function<bool()> watch_task_token(const http_bridge_impl& bridge,
                           *is_refused = true;
                       },
                       std::move(token)};
-  return [is_refused, check, to = bridge.address(),
-          checked = clock::now()]() mutable {
+  return [is_refused, check, bridge, checked = clock::now()]() mutable {
     if (auto now = clock::now(); now - checked >= task_token_trust / 2) {
       checked = now;
-      if (auto alive = caf::actor_cast<http_bridge_impl>(to))
+      if (auto alive = bridge.get())
         caf::anon_send(alive, check);
     }
     return !*is_refused;

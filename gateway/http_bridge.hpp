@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/current_actor.hpp"
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
 #include "gateway/api/routes.hpp"
@@ -165,8 +166,9 @@ struct http_bridge_state {
 
 /// Returns a check whether the token of an attempt is still valid. Each call
 /// returns the last known answer, and asks *bridge* again if that is too old.
-std::function<bool()> watch_task_token(const http_bridge_impl& bridge,
-                                       std::string token);
+std::function<bool()>
+watch_task_token(const current_actor<http_bridge_impl>& bridge,
+                 std::string token);
 
 /// Gets answers to requests of the HTTP API from the cluster.
 /// @param self The actor itself.

@@ -151,6 +151,8 @@ void request_forwarder_state::again() {
 }
 
 void request_forwarder_state::publish() {
+  if (known == 0 && options.is_restart)
+    return;
   auto source = known == 0 ? forward::route_source::last_start
                            : forward::route_source::manager;
   options.publish(

@@ -43,6 +43,10 @@ struct request_forwarder_options {
   std::function<void(forward::route_table_ptr)> publish;
   /// File that keeps the services for the next start.
   std::filesystem::path file;
+
+  /// A predecessor has published routes, which may be newer than the file. They
+  /// stay until a manager answers.
+  bool is_restart = false;
   /// How long a manager may hold a poll while nothing changes.
   std::chrono::milliseconds wait{10'000};
   /// Pause before it asks again if nobody could answer.

@@ -132,7 +132,7 @@ void group_state::begin_to_lead() {
     lead.group == files_group && options.files.policy.bucket);
   lead.files = caf::actor_cast<api_actor>(
     self->spawn<caf::monitored>(file_desk, options.files, store, replicator,
-                             api_actor{contacts.directory}));
+                                api_actor{contacts.directory}));
   if (lead.group == files_group) {
     lead.collector = caf::actor_cast<caf::actor>(self->spawn<caf::monitored>(
       file_collector, options.files, api_actor{contacts.directory}));
@@ -140,32 +140,32 @@ void group_state::begin_to_lead() {
   }
   if (is_cluster()) {
     // Needs a thread of its own: while it is blocked, nodes look silent to it.
-    lead.centre = options.threads ? self->spawn<caf::detached + caf::monitored>(
-                    information_centre, options.observe, store, replicator)
-                                  : self->spawn<caf::monitored>(information_centre,
-                                                             options.observe,
-                                                             store, replicator);
+    lead.centre = options.threads
+                    ? self->spawn<caf::detached + caf::monitored>(
+                      information_centre, options.observe, store, replicator)
+                    : self->spawn<caf::monitored>(
+                      information_centre, options.observe, store, replicator);
     lead.placer
       = self->spawn<caf::monitored>(service_placer, options.place, store,
-                                 replicator, api_actor{contacts.directory});
+                                    replicator, api_actor{contacts.directory});
     if (contacts.monitor)
       self->send(contacts.monitor, caf::actor_cast<node_listener>(lead.placer));
-    lead.regenerator
-      = self->spawn<caf::monitored>(regenerator, options.regenerate, store,
-                                 caf::actor_cast<proposer_actor>(lead.centre));
+    lead.regenerator = self->spawn<caf::monitored>(
+      regenerator, options.regenerate, store,
+      caf::actor_cast<proposer_actor>(lead.centre));
     lead.triggers = caf::actor_cast<api_actor>(
       self->spawn<caf::monitored>(trigger_scheduler, options.start, store,
-                               replicator, api_actor{contacts.directory}));
+                                  replicator, api_actor{contacts.directory}));
     return;
   }
-  lead.tracker
-    = self->spawn<caf::monitored>(task_tracker, options.follow, store, replicator);
+  lead.tracker = self->spawn<caf::monitored>(task_tracker, options.follow,
+                                             store, replicator);
   auto accept = options.accept;
   accept.cluster = api_actor{contacts.directory};
   accept.facts = facts;
   accept.awaits_nodes = static_cast<bool>(contacts.monitor);
   lead.scheduler = self->spawn<caf::monitored>(job_scheduler, accept, store,
-                                            replicator, lead.tracker);
+                                               replicator, lead.tracker);
   lead.flows = caf::actor_cast<run_listener>(self->spawn<caf::monitored>(
     flow_scheduler, lead.group, store, replicator, lead.scheduler, lead.tracker,
     api_actor{contacts.directory},

@@ -36,8 +36,11 @@ constexpr std::chrono::milliseconds max_restart_delay = std::chrono::minutes{1};
 void group_state::start_replicator() {
   options.replicate.troubles->set_of(options.replicate.dir, {});
   options.replicate.disk->set_damage(options.replicate.group, {});
-  replicator = options.threads ? self->spawn<caf::detached>(state_replicator, options.replicate, log_disk, store)
-    : self->spawn(state_replicator, options.replicate, log_disk, store);
+  replicator
+    = options.threads
+        ? self->spawn<caf::detached>(state_replicator, options.replicate,
+                                     log_disk, store)
+        : self->spawn(state_replicator, options.replicate, log_disk, store);
   lead.replicator = replicator;
   replicator_since_ms = wall_clock_ms();
   stops.started = self->clock().now();

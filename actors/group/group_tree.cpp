@@ -56,7 +56,8 @@ caf::result<proto::Reply> group_state::on_request(const proto::Request& x) {
   parts.back().replaceable = true;
   if (!replicator)
     parts.back().row.set_state(proto::TreePart::ENDED);
-  else if (auto* wanted = part_to_restart(x); wanted && *wanted == "state_replicator")
+  else if (auto* wanted = part_to_restart(x);
+           wanted && *wanted == "state_replicator")
     return restart_replica();
   for (auto& [child, handle] : children_of(lead)) {
     auto& part = parts.emplace_back(running_part(child, handle, lead_since_ms));
@@ -71,7 +72,8 @@ caf::result<proto::Reply> group_state::on_request(const proto::Request& x) {
 
 proto::Reply group_state::restart_replica() {
   self->send_exit(replicator, failed_check("a user has restarted it"));
-  return said_of_part("is started again, with all parts of " + options.replicate.group);
+  return said_of_part("is started again, with all parts of "
+                      + options.replicate.group);
 }
 
 proto::Reply group_state::restart_lead() {
@@ -86,13 +88,14 @@ proto::Reply group_state::restart_lead() {
 
 void group_state::on_lead_failure(const std::string& child,
                                   const caf::error& why) {
-  auto& last_lead_end = last_failures[child] = describe_end(self->system(), why);
+  auto& last_lead_end = last_failures[child]
+    = describe_end(self->system(), why);
   log::error("{}: {} ended: {}", options.replicate.group, child, last_lead_end);
   auto decision
     = policy->ended("leadership", child_end::failure, self->clock().now());
   // Each leader would fail on the same tables, and take its process along.
   if (decision.give_up && is_actor_fault(why))
- return self->send_exit(replicator, why);
+    return self->send_exit(replicator, why);
   if (decision.give_up) {
     auto text = options.replicate.group + " gives up after "
                 + std::to_string(policy->recent()) + " failures: " + child

@@ -444,7 +444,7 @@ state_replicator_impl::behavior_type state_replicator(
     self->state.on_exit();
     self->quit(std::move(x.reason));
   });
-  
+
   self->tell = [self] {
     auto& x = *self->state.member;
     return "the log is committed up to " + std::to_string(x.commit_index())

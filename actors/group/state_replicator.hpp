@@ -105,8 +105,8 @@ struct state_replicator_state {
 
   /// Answers whoever waits, also after a failure.
   ~state_replicator_state() {
- abandon_requests();
- }
+    abandon_requests();
+  }
 
   // -- initialization ---------------------------------------------------------
 

@@ -345,7 +345,7 @@ regenerator(observed_pointer<regenerator_impl, regenerator_state> self,
             regenerator_options options, std::shared_ptr<const tables> store,
             proposer_actor proposer) {
   self->state.init(options, std::move(store), std::move(proposer));
-  
+
   return {
     [self](const proto::Request& x) { return self->state.on_request(x); },
     [self](atom::review) { self->state.on_review(); },

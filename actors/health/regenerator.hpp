@@ -93,8 +93,8 @@ struct regenerator_state {
 
   /// Answers whoever waits, also after a failure.
   ~regenerator_state() {
- on_exit();
- }
+    on_exit();
+  }
 
   // -- initialization ---------------------------------------------------------
 

@@ -330,7 +330,7 @@ void state_monitor_state::on_part(const proto::NodeChangesPart& x) {
 
 void state_monitor_state::save(std::vector<node_entry> rows) {
   saved_at = now();
-  if (!options.saver)
+  if (!options.saver.get())
     return;
   saved_view x;
   x.cluster = options.cluster;
@@ -338,7 +338,7 @@ void state_monitor_state::save(std::vector<node_entry> rows) {
   x.version = cache->version();
   if (auto age = cache->age(now()))
     x.confirmed_ms = wall_clock_ms() - age->count();
-  self->send(options.saver, std::move(x));
+  self->send(options.saver.get(), std::move(x));
 }
 
 void state_monitor_state::tell(const std::vector<node_entry>& rows) {
@@ -371,8 +371,8 @@ caf::result<proto::Reply>
 state_monitor_state::on_request(const proto::Request& x) {
   if ((x.has_tree() || x.has_part()) && options.parts)
     return self->delegate(options.parts, x);
-  if (x.has_service_log() && options.service_logs)
-    return self->delegate(options.service_logs, x);
+  if (x.has_service_log() && options.service_logs.get())
+    return self->delegate(options.service_logs.get(), x);
   if (auto host = x.has_attach_service() ? options.attach_host() : api_actor{})
     return self->delegate(host, x);
   auto is_for_environments = x.has_environments() || x.has_remove_environment();

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/atoms.hpp"
+#include "actors/current_actor.hpp"
 #include "actors/group_messages.hpp"
 #include "actors/health/health_messages.hpp"
 #include "actors/observed.hpp"
@@ -64,7 +65,7 @@ struct state_monitor_options {
   /// View that an earlier start of this node saved.
   saved_view saved;
   /// May be invalid.
-  view_saver saver;
+  current_actor<view_saver> saver;
   /// Interval between saves while nothing changes.
   std::chrono::milliseconds save_interval{10'000};
   /// First and longest pause between failed tries to register; it doubles.
@@ -100,7 +101,7 @@ struct state_monitor_options {
   /// Supervisor of the parts of this node; invalid in tests.
   api_actor parts{};
   /// Reads the output of services; invalid unless this node is a worker.
-  api_actor service_logs{};
+  current_actor<api_actor> service_logs{};
 
   /// Returns what forwards the ports of services; invalid if there is none.
   std::function<api_actor()> attach_host = [] { return api_actor{}; };
@@ -274,11 +275,11 @@ view_saver::behavior_type
 cluster_view_saver(view_saver::pointer self,
                    std::shared_ptr<cluster_view> store);
 
-/// Puts the view that is saved in *dir* into *out*, with an actor that saves
-/// the next ones. Logs any trouble.
-/// @returns Whether there is such an actor.
-bool restore_view(caf::actor_system& sys, const std::filesystem::path& dir,
-                  state_monitor_options& out);
+/// Puts the view that is saved in *dir* into *out*. Logs any trouble.
+/// @returns What starts the actor that saves the next views; null if none can.
+actor_maker restore_view(caf::actor_system& sys,
+                         const std::filesystem::path& dir,
+                         state_monitor_options& out);
 
 } // namespace coppice
 

@@ -52,6 +52,7 @@ int run_node(const node_config& config, node_start start, node_code code) {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
   log::init(to_string(config.log.level), config.node.id);
+  start.abort = [](const std::string&) { std::_Exit(node_exit::gave_up); };
   system_config cfg{config};
   caf::actor_system sys{cfg};
   auto parts = make_node_actors(sys, config, std::move(start), std::move(code));

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/current_actor.hpp"
 #include "actors/health/health_messages.hpp"
 #include "actors/messages.hpp"
 #include "actors/node/node_code.hpp"
@@ -61,9 +62,9 @@ public:
 /// What the node provides to such a part when it starts.
 struct node_surroundings {
   caf::actor_system& system;
-  /// Must be called with the name and the handle of each actor of the part,
-  /// while the part starts. If one ends while the node runs, the node ends.
-  std::function<void(const std::string&, const caf::actor&)> hang;
+  /// Starts an actor of the part under the given name, and restarts it if it
+  /// fails.
+  std::function<void(const std::string&, actor_maker)> supervise;
   /// Forwards requests to the cluster.
   api_actor cluster{};
   /// Services on this node, and the actor that runs them; null if it runs none.
@@ -95,6 +96,10 @@ struct node_start {
   std::function<void(uint16_t)> ready;
   /// Stops the node for good, by telling whoever would restart it.
   std::function<void()> stop;
+
+  /// Ends the process at once for the given reason, as kill -9 would. Any
+  /// thread may call it. `run_node` sets it.
+  std::function<void(const std::string&)> abort{};
   /// Number of restarts, and a human-readable reason for the last one.
   uint32_t restarts = 0;
   std::string last_end{};

@@ -4,6 +4,7 @@
 #include "actors/node/node_actors.hpp"
 
 #include "actors/directory/directory.hpp"
+#include "actors/failed_check.hpp"
 #include "actors/group/manager.hpp"
 #include "actors/health/state_monitor.hpp"
 #include "actors/links/cluster_link.hpp"
@@ -76,8 +77,14 @@ public:
       start_(std::move(start)),
       code_(std::move(code)),
       port_(sys, config, start_),
-      tree_(sys, whole_node(start_), config.keeper.stop_timeout,
-            [this](const caf::error&) { give_up(); }) {}
+      tree_(
+        sys, whole_node(start_), config.keeper.stop_timeout,
+        [this](const caf::error& why) { give_up(describe_end(sys_, why)); }) {
+    commands_.successor->end_process = [this](const std::string& why) {
+      log::error("the node gives up: {}", why);
+      give_up(why);
+    };
+  }
 
   std::optional<int> start() override {
     directory_options options;
@@ -135,6 +142,7 @@ public:
   }
 
   void stop() override {
+    is_stopping_ = true;
     has_started_ = false;
     commands_.successor->has_begun = exit_code_ == node_exit::regenerate;
     tree_.close();
@@ -185,11 +193,11 @@ private:
     return work;
   }
 
-  /// Ends the process, which the keeper starts again.
-  void give_up() {
-    commands_.successor->has_begun = true;
-    exit_code_ = node_exit::gave_up;
-    ::kill(::getpid(), SIGTERM);
+  /// Ends the process, which the keeper starts again. No part gets to react, so
+  /// every command survives that would survive kill -9.
+  void give_up(const std::string& why) {
+    if (!is_stopping_)
+      start_.abort(why);
   }
 
   std::optional<int> start_manager() {
@@ -260,7 +268,8 @@ private:
     options.start = {config_.node.id, start_.incarnation};
     options.limits.limit = config_.keepalive.limit;
     options.registered = [this] { is_registered_ = true; };
-    options.over = [this] { give_up(); };
+    options.over
+      = [this] { give_up("the cluster has ended this start of the node"); };
     options.cluster_id = binding_.id();
     options.joined = [this](uint64_t id) { binding_.confirm(id); };
     options.meet_other_cluster
@@ -286,8 +295,8 @@ private:
     };
     options.stop = start_.stop;
     options.parts = tree_.root();
-    options.attach_host = [this] { return sessions_.with(std::identity{}); };
-    options.own_cluster = [this] { return own_.with(std::identity{}); };
+    options.attach_host = [this] { return sessions_.get(); };
+    options.own_cluster = [this] { return own_.get(); };
     if (config_.node.roles.worker) {
       options.measure_resources
         = [pool = commands_.pool, used = commands_.used_bytes,
@@ -298,15 +307,16 @@ private:
           };
       options.check_leaving
         = make_leave_check(config_, start_, commands_, *services_);
-      options.service_logs = sys_.spawn<caf::detached>(
-        service_logs, config_.data.dir / "services", rights().secrets);
-      tree_.hang("service_logs", options.service_logs);
+      tree_.supervise("service_logs", [this, logs = options.service_logs] {
+        return logs.set(sys_.spawn<caf::detached>(
+          service_logs, config_.data.dir / "services", rights().secrets));
+      });
       options.environments = [&sys = sys_, all = environments_] {
         return sys.spawn<caf::detached>(environment_list, all);
       };
     }
-    if (restore_view(sys_, config_.data.dir / "view", options))
-      tree_.hang("view_saver", options.saver);
+    if (auto make = restore_view(sys_, config_.data.dir / "view", options))
+      tree_.supervise("view_saver", std::move(make));
     // Needs a thread of its own: while it is blocked, this node looks silent.
     monitor_ = sys_.spawn<caf::detached>(state_monitor, std::move(options));
     tree_.hang("state_monitor", monitor_);
@@ -348,9 +358,9 @@ private:
       config_.shared_folder() / "bin/ca.pem", nullptr};
     if (auto keys = start_.security.keys)
       options.authorities = [keys] { return keys->get()->own.authorities(); };
-    auto finder = sys_.spawn(gateway_finder, std::move(options));
-    tree_.hang("gateway_finder", finder);
-    self_->send(monitor_, caf::actor_cast<node_listener>(finder));
+    tree_.supervise("gateway_finder", [this, options] {
+      return subscribed(sys_.spawn(gateway_finder, options));
+    });
     return out;
   }
 
@@ -386,8 +396,7 @@ private:
     }
     tree_.hang("launcher_link", commands_.launcher);
     tree_.hang("attach_host", commands_.sessions);
-    sessions_.with(
-      [&](auto& x) { x = caf::actor_cast<api_actor>(commands_.sessions); });
+    sessions_.set(caf::actor_cast<api_actor>(commands_.sessions));
     tree_.hang("exec_host", commands_.host);
     return true;
   }
@@ -419,7 +428,7 @@ private:
   /// Starts the pluggable parts of the node. Returns an exit code if one fails.
   std::optional<int> start_parts() {
     node_surroundings here{sys_,
-                           [this](auto& name, auto& x) { tree_.hang(name, x); },
+                           std::bind_front(&node_tree::supervise, &tree_),
                            caf::actor_cast<api_actor>(cluster_),
                            services_,
                            caf::actor_cast<service_host_actor>(host_),
@@ -477,6 +486,8 @@ private:
     if (!options.has_begun)
       commands_.resolve_own_commands(false);
     options.begin = [this, board = options.board] {
+      if (auto running = own_.get())
+        return running;
       own_cluster_options own;
       own.config = config_;
       own.incarnation = start_.incarnation;
@@ -492,13 +503,14 @@ private:
       };
       auto started = start_own_cluster(sys_, std::move(own));
       own_cluster_failed_ = !started;
-      own_.with([&](api_actor& x) { x = started; });
+      own_.set(started);
       commands_.resolve_own_commands(static_cast<bool>(started));
       return started;
     };
-    auto host = sys_.spawn<caf::detached>(trigger_host, std::move(options));
-    tree_.hang("trigger_host", host);
-    self_->send(monitor_, caf::actor_cast<node_listener>(host));
+    tree_.supervise("trigger_host", [this, options]() mutable {
+      options.has_begun = options.has_begun || own_.get();
+      return subscribed(sys_.spawn<caf::detached>(trigger_host, options));
+    });
   }
 
   /// Starts REGENERATION_AGENT.
@@ -528,11 +540,21 @@ private:
       if (auto check = part->slow_requests())
         options.has_slow_requests = std::move(check);
     options.restart = [this] { restart(); };
-    agent_ = sys_.spawn(regeneration_agent, std::move(options));
-    tree_.hang("regeneration_agent", agent_);
-    self_->send(monitor_, caf::actor_cast<node_listener>(agent_));
+    tree_.supervise(
+      "regeneration_agent", [this, options, is_first = true]() mutable {
+        if (!std::exchange(is_first, false) && options.gate)
+          options.gate(false); // Its predecessor may have closed the gateway.
+        return subscribed(sys_.spawn(regeneration_agent, options));
+      });
     if (manager_)
       self_->send(monitor_, caf::actor_cast<node_listener>(manager_));
+  }
+
+  /// Subscribes *x* to the list of nodes, and returns it.
+  template <class Handle>
+  caf::actor subscribed(const Handle& x) const {
+    caf::anon_send(monitor_, caf::actor_cast<node_listener>(x));
+    return caf::actor_cast<caf::actor>(x);
   }
 
   /// Adds the slots, the command support and the rights to the options of a
@@ -561,6 +583,8 @@ private:
 
   /// True from the end of `start` until `stop`.
   std::atomic<bool> has_started_ = false;
+
+  std::atomic<bool> is_stopping_ = false;
 
   /// The last incarnation has left processes of services running.
   bool has_kept_services_ = false;
@@ -597,15 +621,15 @@ private:
   caf::actor own_worker_;
   /// The node's own cluster, which runs the triggers that the node starts by
   /// itself.
-  guarded<api_actor> own_;
+  current_actor<api_actor> own_;
   cluster_link_impl cluster_;
   /// The ATTACH_HOST, which starts after the STATE_MONITOR.
-  guarded<api_actor> sessions_;
+  current_actor<api_actor> sessions_;
 
   std::shared_ptr<local_services> services_
     = config_.node.roles.worker ? std::make_shared<local_services>() : nullptr;
   service_host_impl host_;
-  regeneration_agent_actor agent_;
+
   std::vector<std::unique_ptr<node_part>> parts_;
 };
 

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/current_actor.hpp"
 #include "actors/supervise/supervisor.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -18,9 +19,9 @@ namespace coppice {
 /// The root of the supervision tree, for the thread that starts and stops the
 /// node.
 ///
-/// Other parts hold the handles of the parts in it, so none can be replaced
-/// while the node runs: if one ends, the root gives up, and the keeper restarts
-/// the process. Parts that can be restarted are further down the tree.
+/// A part whose handle or state other parts depend on cannot be replaced: if it
+/// ends, the root gives up, and the keeper restarts the process. The other
+/// parts restart alone.
 class node_tree {
 public:
   using failure_handler = std::function<void(const caf::error&)>;
@@ -37,13 +38,17 @@ public:
     return root_;
   }
 
-  /// Adds a part to the tree, or ends it if the node is stopping. Callable from
-  /// any thread.
+  /// Adds a part that cannot be replaced, or ends it if the node is stopping.
+  /// Callable from any thread.
   /// @param has_parts Whether it reports parts of its own for the tree.
   template <class Handle>
   void hang(const std::string& name, const Handle& x, bool has_parts = false) {
     add(name, caf::actor_cast<caf::actor>(x), has_parts);
   }
+
+  /// Starts a part that restarts alone.
+  /// @param make Runs in the root, and so must not call this object.
+  void supervise(const std::string& name, actor_maker make);
 
   /// Ignores the end of any part from now on.
   void close() {
@@ -56,8 +61,13 @@ public:
 private:
   void add(const std::string& name, const caf::actor& x, bool has_parts);
 
+  /// Returns why the root has not started *child*, if so.
+  std::optional<error> start(supervised_child child);
+
   caf::actor_system& sys_;
   std::chrono::milliseconds stop_timeout_;
+
+  failure_handler on_give_up_;
   supervisor_actor root_;
 };
 

@@ -29,6 +29,8 @@ constexpr int64_t default_capture_ms = 60'000;
 } // namespace
 
 process_run_state::~process_run_state() {
+  leave_to_successor("the actor of service " + options.start.who.service
+                     + " failed");
   *options.cancel = true;
   if (options.keeper)
     caf::anon_send_exit(options.keeper, caf::exit_reason::kill);
@@ -44,6 +46,12 @@ process_run_state::~process_run_state() {
 }
 
 // -- initialization -----------------------------------------------------------
+
+void process_run_state::leave_to_successor(const std::string& why) const {
+  if (running && !over && options.start.is_adoptable
+      && !options.successor->has_begun)
+    options.successor->end_process(why);
+}
 
 void process_run_state::init(process_run_options xs) {
   options = std::move(xs);
@@ -377,6 +385,7 @@ process_run(observed_pointer<process_run_actor, process_run_state> self,
             process_run_options options) {
   self->state.init(std::move(options));
   self->set_down_handler([self](const caf::down_msg&) {
+    self->state.leave_to_successor("the link to the launcher has ended");
     self->state.running = false;
     self->state.finish(proto::SERVICE_FAILED, "the launcher is gone");
   });

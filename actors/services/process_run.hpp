@@ -101,6 +101,9 @@ struct process_run_state {
 
   void init(process_run_options xs);
 
+  /// Ends the process of the node if the next one would adopt the command.
+  void leave_to_successor(const std::string& why) const;
+
   // -- its start (process_run_start.cpp) --------------------------------------
 
   /// Gets its inputs, then its room, and then launches it.

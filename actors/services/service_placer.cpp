@@ -503,7 +503,7 @@ service_placer(observed_pointer<service_placer_impl, service_placer_state> self,
     self->quit(caf::make_error(caf::sec::runtime_error));
     return service_placer_impl::behavior_type::make_empty_behavior();
   }
-  
+
   return {
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](const node_news& x) { self->state.on_nodes(x); },

@@ -82,8 +82,8 @@ struct service_placer_state {
 
   /// Answers whoever waits, also after a failure.
   ~service_placer_state() {
- on_exit();
- }
+    on_exit();
+  }
 
   // -- initialization ---------------------------------------------------------
 

@@ -125,7 +125,7 @@ supervisor_state::on_request(const proto::Request& x) {
     part.row.set_last_end(y.last_end);
     part.handle = y.handle;
     part.has_parts = y.what.has_parts;
-    part.replaceable = options.limits.intensity > 0;
+    part.replaceable = can_restart(y.what.spec.name);
   }
   return answer_for_parts(self, x, options.row, std::move(parts));
 }
@@ -154,7 +154,7 @@ supervisor_state::restart_idle(const std::string& wanted) {
 }
 
 proto::Reply supervisor_state::restart(const std::string& wanted) {
-  if (options.limits.intensity == 0 || closing)
+  if (!can_restart(wanted) || closing)
     return cannot_replace(wanted);
   log::info("{}: {} will be restarted: a user requested it", options.name,
             wanted);
@@ -177,7 +177,7 @@ void supervisor_state::on_down(const caf::down_msg& x) {
   i->killed = false;
   i->since_ms = wall_clock_ms();
   if (!asked) {
-    i->last_end = x.reason ? self->system().render(x.reason) : "it finished";
+    i->last_end = describe_end(self->system(), x.reason);
     auto how = is_normal(x.reason) ? child_end::normal : child_end::failure;
     if (!closing) {
       failures.push_back({spec.name, how, i->last_end});
@@ -316,7 +316,7 @@ void supervisor_state::give_up(const failure& last) {
   auto& limits = options.limits;
   auto text
     = options.name + " gives up: " + last.name + " ended (" + last.why + ")";
-  if (limits.intensity > 0)
+  if (can_restart(last.name))
     text += "; that was failure " + std::to_string(policy->recent())
             + " within " + std::to_string(limits.period.count() / 1'000) + " s";
   log::error("{}", text);
@@ -343,6 +343,12 @@ void supervisor_state::forget() {
     return x.what.spec.restart == restart_kind::temporary && !x.handle
            && x.since_ms != 0;
   });
+}
+
+bool supervisor_state::can_restart(const std::string& name_of_it) {
+  auto* x = find(name_of_it);
+  return options.limits.intensity > 0 && x != nullptr
+         && x->what.spec.restart != restart_kind::essential;
 }
 
 supervisor_state::child* supervisor_state::find(const std::string& name_of_it) {

@@ -160,6 +160,9 @@ struct supervisor_state {
   /// Forgets temporary children that have ended.
   void forget();
 
+  /// Returns whether a child may restart without this supervisor.
+  bool can_restart(const std::string& name_of_it);
+
   child* find(const std::string& name_of_it);
 
   // -- member variables -------------------------------------------------------

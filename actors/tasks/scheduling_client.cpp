@@ -258,7 +258,7 @@ scheduling_client_impl::behavior_type scheduling_client(
   scheduling_client_options options, scheduling_client_contacts contacts,
   std::shared_ptr<const tables> store) {
   self->state.init(std::move(options), std::move(contacts), std::move(store));
-  
+
   return {
     [self](const proto::Assignments& xs) { self->state.on_assignments(xs); },
     [self](const proto::StopAttempts& x) { self->state.on_stop(x); },

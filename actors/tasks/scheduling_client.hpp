@@ -127,8 +127,8 @@ struct scheduling_client_state {
 
   /// Answers whoever waits, also after a failure.
   ~scheduling_client_state() {
- on_exit();
- }
+    on_exit();
+  }
 
   // -- initialization ---------------------------------------------------------
 

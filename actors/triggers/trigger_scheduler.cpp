@@ -266,7 +266,7 @@ trigger_scheduler_impl::behavior_type trigger_scheduler(
   state_replicator_actor replicator, api_actor front) {
   self->state.init(std::move(options), std::move(store), std::move(replicator),
                    std::move(front));
-  
+
   return {
     [self](const proto::Request& x) { return self->state.on_request(x); },
     [self](atom::review) { self->state.on_review(); },

@@ -88,8 +88,8 @@ struct trigger_scheduler_state {
 
   /// Answers whoever waits, also after a failure.
   ~trigger_scheduler_state() {
- on_exit();
- }
+    on_exit();
+  }
 
   // -- initialization ---------------------------------------------------------
 

@@ -17,6 +17,9 @@ namespace coppice {
 executor_state::~executor_state() {
   if (!session)
     return; // It was never initialized.
+  if (!session->is_shutting_down() && runner->holds_commands())
+    options.successor->end_process("the " + label()
+                                   + " failed while it held commands");
   options.pool->leave();
   // A handler that has thrown may have left actions, and *self* is ending.
   step.actions.clear();

@@ -8,6 +8,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <string>
 #include <vector>
 
 // How commands pass from one incarnation of a node to the next.
@@ -26,6 +27,12 @@ struct handover {
   std::atomic<bool> is_possible = true;
   /// This process is ending, and the keeper will start another.
   std::atomic<bool> has_begun = false;
+
+  /// Ends this process at once, so that the next one adopts its commands. An
+  /// actor that fails while it holds commands calls this with the reason. It
+  /// returns only if the node is stopping anyway.
+  std::function<void(const std::string&)> end_process
+    = [](const std::string&) {};
 };
 
 } // namespace coppice

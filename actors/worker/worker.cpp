@@ -3,6 +3,7 @@
 
 #include "actors/worker/worker.hpp"
 
+#include "actors/failed_check.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
 
@@ -80,7 +81,7 @@ supervised_child worker_node_state::make_executor(uint32_t shard) {
                  own.data_dir.string(), err.message());
     own.first_connection = (starts++ << 32) + 1;
     executor_actor hdl = sys->spawn(executor, own);
-    own.kept.clear(); // If this executor fails, they are killed.
+    own.kept.clear(); // Only the first executor can adopt them.
     caf::anon_send(here, shard, hdl);
     return caf::actor_cast<caf::actor>(hdl);
   };
@@ -135,6 +136,10 @@ worker_node(observed_pointer<worker_node_actor, worker_node_state> self,
   supervisor_options limits;
   limits.name = self->state.name;
   limits.limits = borne;
+  // The orderly stop of the other executors would end their commands.
+  limits.on_give_up
+    = [&sys = self->system(), next = self->state.options.successor](
+        const caf::error& why) { next->end_process(describe_end(sys, why)); };
   self->state.supervised = self->spawn(supervisor, std::move(limits),
                                        std::vector<supervised_child>{});
   self->monitor(self->state.supervised);

@@ -32,7 +32,7 @@ supervision_decision restart_policy::ended(const std::string& name,
   if (i->restart == restart_kind::transient && how == child_end::normal)
     return {};
   supervision_decision result;
-  if (!bear(now)) {
+  if (i->restart == restart_kind::essential || !bear(now)) {
     result.give_up = true;
     return result;
   }

@@ -19,6 +19,8 @@ enum class restart_kind {
   transient,
   /// Never; the supervisor forgets it.
   temporary,
+  /// Never; others cannot do without it, so the supervisor gives up.
+  essential,
 };
 
 /// Which siblings are restarted together with a child that ended.

@@ -134,6 +134,10 @@ public:
   /// @returns Whether exclusive attempts were running.
   bool abort(worker_step& step);
 
+  /// Returns whether the launcher has commands of this runner, or their
+  /// unreported ends, that the next incarnation would adopt.
+  bool holds_commands() const;
+
   // -- evictions (attempt_runner_evictions.cpp) -------------------------------
 
   /// Follows the drain orders that come with each acknowledgement.

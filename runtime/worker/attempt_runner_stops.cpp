@@ -178,6 +178,11 @@ void attempt_runner::abandon_overdue(worker_step& step) {
   }
 }
 
+bool attempt_runner::holds_commands() const {
+  return std::ranges::any_of(pending_cleanups_,
+                             [](auto& x) { return x.second.launch_id != 0; });
+}
+
 bool attempt_runner::abort(worker_step& step) {
   reserve(step, {});
   auto ran_exclusive = false;

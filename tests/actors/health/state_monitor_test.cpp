@@ -66,7 +66,7 @@ struct fixture : health_fixture {
   fixture() {
     listener = sys.spawn(fake_listener, out);
     options.start = {"w", 1};
-    options.saver = sys.spawn(fake_saver, out);
+    options.saver.set(sys.spawn(fake_saver, out));
     options.over = [this] { ++overs; };
     options.seed = 1;
   }
@@ -75,7 +75,7 @@ struct fixture : health_fixture {
     end(monitor);
     end(frozen);
     self->send_exit(listener, caf::exit_reason::kill);
-    self->send_exit(options.saver, caf::exit_reason::kill);
+    self->send_exit(options.saver.get(), caf::exit_reason::kill);
     consume_messages();
   }
 
