@@ -96,6 +96,7 @@ int serve(const node_config& config, const node_environment& environment,
   start.stop = [keeper = environment.keeper] { ::kill(keeper, SIGTERM); };
   start.restarts = environment.restarts;
   start.last_end = environment.last_end;
+  start.crashes = environment.crashes;
   start.trouble = environment.trouble;
   if (config.node.roles.worker) {
     start.parts.push_back([&config](node_surroundings here) {

@@ -8,6 +8,7 @@
 #include "actors/node/node_actors.hpp"
 #include "actors/node/node_scheduler.hpp"
 #include "config/node/values.hpp"
+#include "runtime/os/crash_report.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
@@ -52,7 +53,10 @@ int run_node(const node_config& config, node_start start, node_code code) {
   pthread_sigmask(SIG_BLOCK, &signals, nullptr);
   std::signal(SIGPIPE, SIG_IGN);
   log::init(to_string(config.log.level), config.node.id);
-  start.abort = [](const std::string&) { std::_Exit(node_exit::gave_up); };
+  start.abort = [](const std::string& why) {
+    report_exit(why);
+    std::_Exit(node_exit::gave_up);
+  };
   system_config cfg{config};
   caf::actor_system sys{cfg};
   auto parts = make_node_actors(sys, config, std::move(start), std::move(code));

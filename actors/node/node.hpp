@@ -103,6 +103,9 @@ struct node_start {
   /// Number of restarts, and a human-readable reason for the last one.
   uint32_t restarts = 0;
   std::string last_end{};
+
+  /// The latest crashes of earlier incarnations in users' code.
+  std::vector<proto::CodeFault> crashes{};
   /// Human-readable problem that exists from the start; empty if none.
   std::string trouble{};
   /// See `offer_reporter`, and the path of this program; both may be empty.

@@ -66,6 +66,7 @@ void executor_state::perform(worker_actions::start_run& x) {
   what.output = options.output;
   what.tells_all_output = options.tells_all_output;
   what.has_store = options.has_store;
+  what.cluster = options.cluster;
   control = starters[spec->kind()](caf::actor_cast<run_observer>(self),
                                    std::move(what));
   if (!control)

@@ -7,8 +7,10 @@
 #include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run_log.hpp"
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/crash_report.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_tree.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <caf/actor_system.hpp>
@@ -239,7 +241,13 @@ private:
 
 /// Calls the function; whatever it throws becomes the end of the attempt.
 proto::FinishCommand::Item call(const task_function& function,
-                                function_context& context) {
+                                function_context& context,
+                                const run_start& start) {
+  proto::CodeFault culprit;
+  assign_ref(*culprit.mutable_task(), start.key.task);
+  culprit.set_attempt(start.key.attempt);
+  culprit.set_cluster(start.cluster);
+  const user_call marked{culprit};
   try {
     return succeeded(function(context).text);
   } catch (const task_failure& x) {
@@ -266,7 +274,7 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
       ::pthread_setname_np(::pthread_self(), kind.substr(0, 15).c_str());
       function_context context{shared, observer, start};
       context.say(run_started{wall_clock_ms()});
-      auto end = call(function, context);
+      auto end = call(function, context, start);
       if (context.has_lost_lease()) {
         end = failed("lease_expired", "its lease was not renewed in time");
         end.set_reason(proto::LEASE_EXPIRED);

@@ -72,6 +72,9 @@ using run_control_ptr = std::unique_ptr<run_control>;
 struct run_start : worker_actions::start_run {
   /// False in the node's own cluster.
   bool has_store = true;
+
+  /// The name of the task's cluster.
+  std::string cluster;
   /// A folder of its own; created by whoever needs it.
   std::filesystem::path folder;
   /// Where the folder of the attempt *previous* may be; see `previous_folder`.

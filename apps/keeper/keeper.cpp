@@ -3,6 +3,7 @@
 
 #include "apps/keeper/keeper.hpp"
 
+#include "apps/keeper/crash_log.hpp"
 #include "apps/keeper/keeper_launcher.hpp"
 #include "apps/keeper/keeper_lock.hpp"
 #include "apps/keeper/keeper_log.hpp"
@@ -11,9 +12,11 @@
 #include "apps/launcher/delegation.hpp"
 #include "config/node/data_folder.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/os/crash_report.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
+#include "runtime/task/code_fault.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -121,6 +124,7 @@ private:
       auto end = start(number) ? watch() : process_exit{1, false};
       auto uptime = std::chrono::duration_cast<std::chrono::milliseconds>(
         steady::now() - start_time);
+      auto report = crashes_.collect(number ? number.value() : 0, end);
       clean_up();
       look_after_folder();
       if (stopping_)
@@ -131,8 +135,7 @@ private:
           return node_exit::usage;
         continue;
       }
-      backoff_.set_disk_full(is_disk_full(config_.data.dir));
-      auto next = backoff_.decide(end, uptime, steady::now());
+      auto next = decide(end, report, uptime);
       if (next.action == restart_decision::action_type::stop)
         return gave_up(next);
       if (next.suspects_commands)
@@ -145,6 +148,17 @@ private:
       if (end == process_exit{node_exit::regenerate, false})
         renew_program();
     }
+  }
+
+  restart_decision decide(process_exit end, const proto::CodeFault& report,
+                          std::chrono::milliseconds uptime) {
+    if (has_culprit(report))
+      return backoff_.excuse(describe(report));
+    backoff_.set_disk_full(is_disk_full(config_.data.dir));
+    auto out = backoff_.decide(end, uptime, steady::now());
+    if (!report.cause().empty())
+      out.reason += "; " + report.cause();
+    return out;
   }
 
   /// Continues as the program on disk, if that can run this node.
@@ -223,7 +237,7 @@ private:
     if (node_ == 0)
       become_node({node_end.get(), ready_end.get(), http_.get(), number.value(),
                    keeper_pid, restarts_, last_end_, trouble_,
-                   http_public_.get()});
+                   http_public_.get(), crashes_.crashes()});
     if (node_ < 0)
       keeper_log("error", last_error("cannot fork the node"));
     else
@@ -245,6 +259,7 @@ private:
     ready_.reset();
     // The launcher must see it closed when the keeper dies.
     launcher_.dismiss();
+    report_crashes_to(crashes_.node_end());
     auto code = run_node_(environment);
     std::fflush(nullptr);
     // Not `exit`: what the program had open at the fork belongs to the keeper.
@@ -477,6 +492,8 @@ private:
   std::function<bool()> next_adopts_;
   signal_watch signals_;
   restart_backoff backoff_;
+
+  crash_log crashes_;
   uint32_t restarts_;
   std::string last_end_;
   /// See `node_environment`.

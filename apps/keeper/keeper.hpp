@@ -5,6 +5,7 @@
 
 #include "apps/keeper/succession.hpp"
 #include "config/node/node_config.hpp"
+#include "proto/command.pb.h"
 #include "runtime/os/unique_fd.hpp"
 
 #include <sys/types.h>
@@ -12,6 +13,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -41,6 +43,9 @@ struct node_environment {
   std::string trouble{};
   /// Like *http*, for `http.public`.
   int http_public = -1;
+
+  /// See `crash_log`.
+  std::vector<proto::CodeFault> crashes{};
 };
 
 /// Start options of a keeper.

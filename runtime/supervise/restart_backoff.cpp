@@ -67,6 +67,10 @@ restart_decision restart_backoff::decide(process_exit x,
   }
 }
 
+restart_decision restart_backoff::excuse(std::string reason) const {
+  return start(limits_.backoff_min, std::move(reason));
+}
+
 restart_decision restart_backoff::crash(const std::string& what,
                                         restart_limits::duration uptime,
                                         clock::time_point now) {

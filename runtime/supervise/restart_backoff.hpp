@@ -108,6 +108,11 @@ public:
   restart_decision decide(process_exit x, restart_limits::duration uptime,
                           clock::time_point now);
 
+  /// Decides what follows a crash in users' code. It counts against its
+  /// culprit, whose tries are limited, and not against the node or its
+  /// commands.
+  restart_decision excuse(std::string reason) const;
+
 private:
   // -- member functions -------------------------------------------------------
 
