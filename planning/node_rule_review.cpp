@@ -20,6 +20,8 @@ constexpr task_id after_all_tasks{std::numeric_limits<uint32_t>::max(), 0, 0};
 
 bool should_lift_rule(const proto::NodeRule& x, const node_rule_info& info,
                       int64_t now_ms) {
+  if (x.managers() != proto::NodeRule::ANY_MANAGER)
+    return x.managers() == proto::NodeRule::NO_MANAGER && !info.can_be_met;
   auto is_over = now_ms >= x.until_ms();
   // Keep waiting for a busy node: on any other, the whole command would rerun.
   if (x.is_wanted())
@@ -42,9 +44,9 @@ proto::LiftRulesCommand node_rule_review::step(const table_view& view,
   for (auto& id : ids) {
     auto row = get_task(view, id).value_or(proto::TaskRow{});
     auto node = get_node(view, row.node_rule().node());
-    if (node
-        && !should_lift_rule(row.node_rule(), info_of(row, node->name()),
-                             now_ms))
+    if ((node || row.node_rule().managers() != proto::NodeRule::ANY_MANAGER)
+        && !should_lift_rule(row.node_rule(),
+                             info_of(row, node ? node->name() : ""), now_ms))
       continue;
     auto& item = *out.add_items();
     assign_ref(*item.mutable_id(), id);

@@ -118,6 +118,8 @@ public:
     start_link();
     auto card = card_of(config_, listening, start_.security);
     card.set_keeper(start_.keeper_mark);
+    if (config_.node.roles.worker)
+      announce_code(card);
     self_->send(monitor_, node_place{card, finder_});
     start_cluster_link();
     if (!start_commands())
@@ -401,6 +403,15 @@ private:
     return true;
   }
 
+  /// Adds the built-in service class to the program's code, and describes that.
+  void announce_code(proto::NodeCard& card) {
+    card.set_has_user_code(!code_.kinds.empty() || !code_.services.empty());
+    code_.services.try_emplace("counter",
+                               [] { return std::make_unique<counter>(); });
+    for (auto& [name, make] : code_.services)
+      card.add_service_classes(name);
+  }
+
   /// Starts SERVICE_HOST on a worker.
   void start_services() {
     if (!config_.node.roles.worker)
@@ -411,8 +422,7 @@ private:
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.services = services_;
     options.classes = std::move(code_.services);
-    options.classes.try_emplace("counter",
-                                [] { return std::make_unique<counter>(); });
+
     options.launcher = commands_.launcher;
     has_kept_services_ = !commands_.instances.empty();
     options.kept = std::move(commands_.instances);
@@ -562,6 +572,7 @@ private:
   /// @param is_own Whether the worker is that of the node's own cluster.
   void equip(executor_options& x, bool is_own) const {
     commands_.equip(x, is_own);
+    x.crashes = start_.crashes;
     x.disk = disk_;
     set_rights(config_, rights(), is_own, x);
   }

@@ -170,7 +170,8 @@ void task_tracker_state::waits(const task_id& id, int64_t due_ms) {
     mark_ready({{id.product, row.value()->task_class()}});
 }
 
-void task_tracker_state::give_up(const std::vector<verdict>& xs) {
+void task_tracker_state::give_up(const std::vector<verdict>& xs,
+                                 const proto::Hello& successor) {
   if (xs.empty())
     return;
   proto::FinishCommand ended;
@@ -182,6 +183,7 @@ void task_tracker_state::give_up(const std::vector<verdict>& xs) {
         auto& item = *ended.add_items() = judgement(key, *held, why, earlier);
         item.set_is_spared(cluster.is_in_fleet(held->worker.node)
                            && is_spared_on_fleet(why, earlier));
+        blame_crash(successor, held->worker.incarnation, item);
         if (auto head = get_checkpoint(view, key.task))
           add_checkpoint(*head, item);
         if (auto row = get_task(view, key.task))
@@ -261,6 +263,9 @@ void task_tracker_state::on_nodes(const node_news& x) {
         continue;
 
       auto card = decode_card(row.card);
+      // Its next start says who pays for the crash, or else the leases expire.
+      if (card.has_user_code() && row.state == node_state::down)
+        continue;
       for (auto& key : book.held_by(row.start))
         if (!is_exclusive(view, key.task)
             && !(card.adopts() && may_be_adopted(view, key.task)))

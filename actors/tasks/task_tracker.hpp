@@ -287,7 +287,9 @@ struct task_tracker_state {
   void waits(const task_id& id, int64_t due_ms);
 
   /// Ends attempts, whatever their nodes say.
-  void give_up(const std::vector<verdict>& xs);
+  /// @param successor The hello of their node's next start, if that ends them.
+  void give_up(const std::vector<verdict>& xs,
+               const proto::Hello& successor = {});
 
   /// Proposes the ends of attempts that this leader judged itself.
   void judge(proto::FinishCommand items);
@@ -331,7 +333,7 @@ struct task_tracker_state {
 
   /// Ends what older incarnations of the node held: the new one proves that
   /// they are dead.
-  void give_up_older(const worker_key& x);
+  void give_up_older(const proto::Hello& x);
 
   /// Forgets older incarnations of the node: the tables say that they are dead.
   void bury_older(const worker_key& x);

@@ -50,7 +50,7 @@ caf::result<proto::Welcome> task_tracker_state::on_hello(proto::Hello& hello,
       else
         register_node(x);
     });
-  give_up_older(x->steps.worker());
+  give_up_older(x->steps.hello());
   if (!has_ends)
     register_node(x);
   return x->promise;
@@ -144,15 +144,15 @@ task_tracker_state::welcome(open_hello& x,
   return out;
 }
 
-void task_tracker_state::give_up_older(const worker_key& x) {
+void task_tracker_state::give_up_older(const proto::Hello& x) {
   std::vector<verdict> lost;
-  for (auto& older : book.holders_before(x))
+  for (auto& older : book.holders_before({x.node(), x.incarnation()}))
     for (auto& key : book.held_by(older))
       lost.push_back({key, proto::NODE_GONE});
   if (!lost.empty())
     log::warn("{} gives up {} attempts on node {}: it has restarted",
-              options.group, lost.size(), x.node);
-  give_up(lost);
+              options.group, lost.size(), x.node());
+  give_up(lost, x);
 }
 
 void task_tracker_state::bury_older(const worker_key& x) {

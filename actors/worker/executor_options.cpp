@@ -53,6 +53,7 @@ proto::Hello hello_of(const executor_options& x) {
   out.set_slots(x.slots);
   out.set_shard(x.shard);
   out.set_host(host_name());
+  out.mutable_crashes()->Add(x.crashes.begin(), x.crashes.end());
   out.set_pid(static_cast<uint64_t>(::getpid()));
   return out;
 }

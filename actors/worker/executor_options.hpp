@@ -80,6 +80,9 @@ struct executor_options {
 
   /// Commands to adopt; their slots are taken already.
   std::vector<kept_attempt> kept;
+
+  /// See `Hello`.
+  std::vector<proto::CodeFault> crashes;
   command_forgetter forget = [](const std::vector<uint64_t>&) {};
   std::shared_ptr<const handover> successor = std::make_shared<handover>();
 

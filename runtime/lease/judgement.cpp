@@ -7,6 +7,7 @@
 #include "runtime/lease/cause.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/task/attempt_ref.hpp"
+#include "runtime/task/code_fault.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -95,6 +96,27 @@ bool is_spared_on_fleet(proto::Reason why,
   auto other
     = std::ranges::find_if_not(earlier, is_loss, &proto::Attempt::reason);
   return is_loss(why) && other - earlier.begin() < max_fleet_losses;
+}
+
+void blame_crash(const proto::Hello& successor, uint64_t incarnation,
+                 item_type& x) {
+  auto crash = std::ranges::find(successor.crashes(), incarnation,
+                                 &proto::CodeFault::incarnation);
+  if (crash == successor.crashes().end())
+    return;
+  auto is_culprit = crash->cluster() == successor.cluster()
+                    && to_attempt_key(crash->task(), crash->attempt())
+                         == to_attempt_key(x.id(), x.attempt());
+  x.set_is_spared(!is_culprit);
+  if (!is_culprit)
+    return set_error(x, "node_gone",
+                     "node '" + successor.node() + "' has restarted, because "
+                       + clean_utf8(describe(*crash), max_cause_bytes));
+  x.set_reason(proto::ATTEMPT_FAILED);
+  x.set_started(true);
+  x.set_has_crashed_node(true);
+  set_error(x, "crashed",
+            "its function " + clean_utf8(crash->cause(), max_cause_bytes));
 }
 
 void add_checkpoint(const proto::CheckpointHead& head, item_type& x) {

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/cluster.pb.h"
 #include "proto/command.pb.h"
 #include "runtime/lease/lease_book.hpp"
 #include "runtime/task/attempt_key.hpp"
@@ -28,6 +29,13 @@ inline constexpr uint32_t max_fleet_losses = 10;
 /// @param earlier See `judgement`.
 bool is_spared_on_fleet(proto::Reason why,
                         const std::vector<proto::Attempt>& earlier);
+
+/// Amends the end of an attempt that was lost with an incarnation of a node, if
+/// users' code has crashed that. The culprit uses up a try, and nobody else
+/// does.
+/// @param successor The hello of a later incarnation.
+void blame_crash(const proto::Hello& successor, uint64_t incarnation,
+                 proto::FinishCommand::Item& x);
 
 /// Returns the end of an attempt that its leader gives up.
 /// @param x What the lease book knows about it.

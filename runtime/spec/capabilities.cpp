@@ -47,6 +47,10 @@ std::optional<std::string> describe_missing_capability(std::string_view label) {
   for (auto& capability : worker_capabilities())
     if (label == capability.label)
       return std::string{capability.if_missing};
+  if (label == no_needed_manager_rule)
+    return "only managers can run it, and one of the managers is not up";
+  if (label == no_manager_rule)
+    return "only managers can run it";
   if (label == runs_members_label)
     return "no connected worker can run a member's work; that needs a node of "
            "version 0.10 or later that runs as root, with worker.user";

@@ -74,6 +74,14 @@ inline constexpr std::string_view node_label_prefix = "@node=";
 /// Prefix of the rule that excludes a node; the node's name follows.
 inline constexpr std::string_view other_node_prefix = "@node!=";
 
+/// A leader gives this label to the workers that are managers.
+inline constexpr std::string_view manager_label = "@manager=yes";
+inline constexpr std::string_view no_manager_rule = "@manager!=yes";
+
+/// A leader also gives them this label while any manager is not healthy.
+inline constexpr std::string_view needed_manager_label = "@manager=needed";
+inline constexpr std::string_view no_needed_manager_rule = "@manager!=needed";
+
 /// Checks the label of a node: `key=value`, with the same characters.
 /// @returns `ec::invalid_argument` if *text* is anything else.
 result<> check_node_label(std::string_view text);

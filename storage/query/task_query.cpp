@@ -219,6 +219,11 @@ void warn_of_old_outputs(proto::Task& x) {
 std::string describe_node_rule(const table_view& view, const task_id& id,
                                const proto::TaskRow& row) {
   auto& x = row.node_rule();
+  if (x.managers() != proto::NodeRule::ANY_MANAGER)
+    return std::string{"its function has crashed a node, so it "}
+           + (x.managers() == proto::NodeRule::NO_MANAGER
+                ? "waits for a worker that is not a manager"
+                : "runs on a manager only while all managers are up");
   auto node = get_node(view, x.node()).value_or(proto::NodeRow{}).name();
   if (x.is_wanted())
     return "it waits for node " + node

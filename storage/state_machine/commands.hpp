@@ -548,6 +548,10 @@ void avoid_failing_node(context ctx, const task_id& id, proto::TaskRow& row,
                         const proto::FinishCommand::Item& item,
                         std::chrono::milliseconds total_timeout);
 
+/// Protects the managers from a task whose function has crashed a node.
+void avoid_managers(context ctx, const task_id& id, proto::TaskRow& row,
+                    proto::NodeRule::Managers which);
+
 /// Sets `renamed_ms` in *out* if *spec* names other files than the stored one.
 void note_renamed_files(context ctx, const task_id& id, std::string_view spec,
                         proto::ChangeRow& out);

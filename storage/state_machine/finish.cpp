@@ -231,6 +231,9 @@ void follow_try(context ctx, const task_id& id, proto::TaskRow& row,
   if (next.again && row.tries() + 1 == rule.attempts && item.avoid_ms() > 0
       && get_format(ctx.view) >= changes_format)
     avoid_failing_node(ctx, id, row, item, effective_clocks(spec, kind).total);
+  if (next.again && item.has_crashed_node()
+      && get_format(ctx.view) >= lasting_changes_format)
+    avoid_managers(ctx, id, row, proto::NodeRule::NO_MANAGER);
   if (next.again)
     wait_again(ctx, id, row, next.delay);
   else
@@ -300,7 +303,10 @@ void sweep_checkpoints(context ctx, const task_id& id, bool succeeded) {
 void settle_class(context ctx, const task_id& id, proto::TaskRow& row,
                   const finish_item& item) {
   // An attempt that did not start has not used up the rule.
-  if (row.has_node_rule() && !item.started())
+  // A task that has crashed a node keeps avoiding the managers.
+  if (row.has_node_rule()
+      && (!item.started()
+          || row.node_rule().managers() != proto::NodeRule::ANY_MANAGER))
     put_listed(ctx.view, task_list::node_rules, id);
   else
     end_node_rule(ctx, id, row);

@@ -27,32 +27,40 @@ namespace {
 /// Number of earlier attempts that are searched for failures.
 constexpr uint32_t max_searched_attempts = 32;
 
-void begin_node_rule(context ctx, const task_id& id, proto::TaskRow& row,
-                     const std::string& node, proto::NodeRule rule) {
+/// Adds *label* to the class of the task, in place of an earlier rule.
+void begin_rule(context ctx, const task_id& id, proto::TaskRow& row,
+                std::string label, proto::NodeRule rule) {
   end_node_rule(ctx, id, row);
   auto needs = get_class(ctx.view, row.task_class());
-  auto known = find_node(ctx.view, node);
-  if (!needs || !known)
+  if (!needs)
     return;
   auto labels
     = unpack_class_labels({needs->labels().begin(), needs->labels().end()});
   // The task is already pinned to a node.
-  if (std::ranges::any_of(
+  if (rule.managers() == proto::NodeRule::ANY_MANAGER
+      && std::ranges::any_of(
         labels, [](auto& x) { return x.starts_with(node_label_prefix); }))
     return;
-  labels.push_back(
-    std::string{rule.is_wanted() ? node_label_prefix : other_node_prefix}
-    + node);
+  labels.push_back(std::move(label));
   if (!parse_class_rule(labels.back())
       || packed_size(labels) > max_packed_label_bytes)
     return;
   labels = pack_class_labels(std::move(labels));
   needs->mutable_labels()->Assign(labels.begin(), labels.end());
-  rule.set_node(known->number);
   rule.set_usual_class(row.task_class());
   *row.mutable_node_rule() = std::move(rule);
   row.set_task_class(intern_class(ctx.view, *needs));
   put_listed(ctx.view, task_list::node_rules, id);
+}
+
+void begin_node_rule(context ctx, const task_id& id, proto::TaskRow& row,
+                     const std::string& node, proto::NodeRule rule) {
+  auto known = find_node(ctx.view, node);
+  if (!known)
+    return end_node_rule(ctx, id, row);
+  rule.set_node(known->number);
+  std::string prefix{rule.is_wanted() ? node_label_prefix : other_node_prefix};
+  begin_rule(ctx, id, row, prefix + node, std::move(rule));
 }
 
 void bind_to_node(context ctx, const task_id& id, proto::TaskRow& row,
@@ -90,7 +98,7 @@ void avoid_failing_node(context ctx, const task_id& id, proto::TaskRow& row,
                         const proto::FinishCommand::Item& item,
                         std::chrono::milliseconds total_timeout) {
   auto first_ms = first_failure_on(ctx, id, row, item.reporter());
-  if (!first_ms)
+  if (!first_ms || row.node_rule().managers() != proto::NodeRule::ANY_MANAGER)
     return;
   auto wait_ms
     = static_cast<int64_t>(std::min<uint64_t>(item.avoid_ms(), max_time_ms));
@@ -104,6 +112,17 @@ void avoid_failing_node(context ctx, const task_id& id, proto::TaskRow& row,
   rule.set_failed_ms(*first_ms);
   if (wait_ms > 0)
     begin_node_rule(ctx, id, row, item.reporter(), std::move(rule));
+}
+
+void avoid_managers(context ctx, const task_id& id, proto::TaskRow& row,
+                    proto::NodeRule::Managers which) {
+  proto::NodeRule rule;
+  rule.set_managers(which);
+  begin_rule(ctx, id, row,
+             std::string{which == proto::NodeRule::NO_MANAGER
+                           ? no_manager_rule
+                           : no_needed_manager_rule},
+             std::move(rule));
 }
 
 void note_renamed_files(context ctx, const task_id& id, std::string_view spec,
@@ -172,7 +191,10 @@ void apply_lift_rules(context ctx, const proto::LiftRulesCommand& command) {
         || row->attempt() != item.attempt())
       continue;
     leave_waiting(ctx, id, *row);
-    end_node_rule(ctx, id, *row);
+    if (row->node_rule().managers() == proto::NodeRule::ANY_MANAGER)
+      end_node_rule(ctx, id, *row);
+    else
+      avoid_managers(ctx, id, *row, proto::NodeRule::WHILE_ALL_ARE_UP);
     put_waiting(ctx, id, *row);
     announce_queue(ctx, id, *row);
     store_task(ctx, id, *row);
