@@ -291,6 +291,8 @@ private:
           "it cannot start triggers locally; see its log for the reason");
       add_troubles(config_, start_.security, all);
       commands_.add_troubles(all);
+      if (auto xs = stuck_->check(sys_.clock().now()); !xs.empty())
+        all.push_back(describe(xs));
       for (auto& x : strays_->troubles(sys_.clock().now()))
         all.push_back(std::move(x));
       return all;
@@ -533,6 +535,7 @@ private:
     options.disk = disk_;
     options.damage = std::exchange(damage_, std::nullopt);
     options.slots = commands_.pool;
+    options.stuck = stuck_;
     options.successor = commands_.successor;
     if (commands_.launcher)
       options.next_adopts = start_.next_adopts;
@@ -573,6 +576,7 @@ private:
   void equip(executor_options& x, bool is_own) const {
     commands_.equip(x, is_own);
     x.crashes = start_.crashes;
+    x.stuck = stuck_;
     x.disk = disk_;
     set_rights(config_, rights(), is_own, x);
   }
@@ -619,6 +623,8 @@ private:
                                  : nullptr;
 
   std::shared_ptr<stray_watch> strays_ = std::make_shared<stray_watch>();
+
+  std::shared_ptr<stuck_threads> stuck_ = std::make_shared<stuck_threads>();
   /// Held here until it is moved into REGENERATION_AGENT.
   std::optional<damage_desk> damage_;
 

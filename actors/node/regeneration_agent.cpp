@@ -126,6 +126,8 @@ void regeneration_agent_state::count_slots() {
   if (options.slots)
     here.taken_slots
       = options.slots->taken(!next.is_checked || !next.is_possible);
+  for (auto& x : options.stuck->check(self->clock().now()))
+    here.taken_slots -= std::min<uint32_t>(here.taken_slots, x.slots);
 }
 
 void regeneration_agent_state::move_gate() {
@@ -187,6 +189,12 @@ void regeneration_agent_state::tell() {
   x.set_node(options.start.node);
   x.set_incarnation(options.start.incarnation);
   options.measure(x);
+  if (auto n = options.stuck->check(self->clock().now()).size(); n > 0) {
+    auto& vital = *x.add_vitals();
+    vital.set_name(stuck_threads_vital);
+    vital.set_value(static_cast<double>(n));
+    vital.set_worn(true);
+  }
   if (latency_ms) {
     // It has no limit: see docs/reference/regeneration.md.
     auto& vital = *x.add_vitals();

@@ -12,6 +12,7 @@
 #include "actors/worker/handover.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/regeneration/closing_node.hpp"
+#include "runtime/health/stuck_threads.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
@@ -42,6 +43,9 @@ struct regeneration_agent_options {
   std::optional<damage_desk> damage{};
   /// Slots of the worker; null if this node is not one.
   std::shared_ptr<const slot_pool> slots;
+
+  /// These make the node worn, and its drain does not wait for them.
+  std::shared_ptr<stuck_threads> stuck = std::make_shared<stuck_threads>();
   /// Gets the answer of *next_adopts*.
   std::shared_ptr<handover> successor = std::make_shared<handover>();
   /// Tells whether the program on disk can adopt commands, and may block; null:

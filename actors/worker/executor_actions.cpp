@@ -67,6 +67,8 @@ void executor_state::perform(worker_actions::start_run& x) {
   what.tells_all_output = options.tells_all_output;
   what.has_store = options.has_store;
   what.cluster = options.cluster;
+  what.stuck = options.stuck;
+  what.stuck_after = options.term_grace;
   control = starters[spec->kind()](caf::actor_cast<run_observer>(self),
                                    std::move(what));
   if (!control)

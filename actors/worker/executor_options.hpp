@@ -83,6 +83,9 @@ struct executor_options {
 
   /// See `Hello`.
   std::vector<proto::CodeFault> crashes;
+
+  /// See `run_start`.
+  std::shared_ptr<stuck_threads> stuck;
   command_forgetter forget = [](const std::vector<uint64_t>&) {};
   std::shared_ptr<const handover> successor = std::make_shared<handover>();
 

@@ -11,6 +11,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_tree.hpp"
 #include "runtime/task/attempt_ref.hpp"
+#include "runtime/task/resources.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <caf/actor_system.hpp>
@@ -46,12 +47,21 @@ struct shared_run {
 
 class function_control : public run_control {
 public:
-  explicit function_control(std::shared_ptr<shared_run> shared)
-    : shared_(std::move(shared)) {}
+  function_control(std::shared_ptr<shared_run> shared, run_start start)
+    : shared_(std::move(shared)),
+      start_(std::move(start)) {
+    start_.checkpoint.reset();
+  }
 
-  void stop(std::chrono::milliseconds, proto::Reason) override {
+  void stop(std::chrono::milliseconds grace, proto::Reason) override {
     std::lock_guard guard{shared_->mutex};
-    shared_->cancelled = true;
+    if (!std::exchange(shared_->cancelled, true) && start_.stuck)
+      start_.stuck->expect(
+        {shared_, std::chrono::steady_clock::now() + grace + start_.stuck_after,
+         "the function '" + start_.spec->kind() + "' of task "
+           + to_string(start_.key.task)
+           + " was told to stop, and does not return",
+         static_cast<uint32_t>(size_of(*start_.spec).slots)});
     shared_->changed.notify_all();
   }
 
@@ -73,6 +83,8 @@ public:
 
 private:
   std::shared_ptr<shared_run> shared_;
+
+  run_start start_;
 };
 
 /// The context of a function that runs in this process.
@@ -294,7 +306,8 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
     } catch (const std::system_error&) {
       return nullptr;
     }
-    return std::make_unique<function_control>(std::move(shared));
+    return std::make_unique<function_control>(std::move(shared),
+                                              std::move(start));
   };
 }
 

@@ -5,6 +5,7 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/health/stuck_threads.hpp"
 #include "runtime/os/lease_end.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/task/attempt_ref.hpp"
@@ -91,6 +92,11 @@ struct run_start : worker_actions::start_run {
   bool tells_all_output = false;
   /// Only for an exclusive attempt: when it must stop by itself.
   lease_end_ptr lease;
+
+  /// Learns of a function that still runs *stuck_after* the grace period of its
+  /// stop; may be null.
+  std::shared_ptr<stuck_threads> stuck;
+  std::chrono::milliseconds stuck_after{0};
 };
 
 /// Starts an attempt; returns null at the limit of processes.

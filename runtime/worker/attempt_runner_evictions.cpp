@@ -165,8 +165,11 @@ bool attempt_runner::is_handed_over(const worker_step& step,
 }
 
 bool attempt_runner::is_idle(const worker_step& step) const {
-  return std::ranges::all_of(
-    attempts_, [&](auto& x) { return is_handed_over(step, x.second); });
+  return std::ranges::all_of(attempts_, [&](auto& x) {
+    // Only the end of the process stops an abandoned function.
+    return is_handed_over(step, x.second)
+           || (x.second.abandoned && !x.second.is_command());
+  });
 }
 
 } // namespace coppice
