@@ -4,8 +4,11 @@
 #include "actors/services/native_run.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/os/crash_report.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/service/service_calls.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -23,6 +26,9 @@ using ms = std::chrono::milliseconds;
 /// Limits on waiting calls; further ones are refused.
 constexpr size_t most_waiting_calls = 20'000;
 constexpr size_t most_waiting_bytes = size_t{64} << 20;
+
+/// Reports quote the exceptions of users' code, which may have any text.
+constexpr size_t max_report_bytes = 900;
 
 /// Calls that wait in the mailbox of a service, or to become durable.
 struct call_load {
@@ -88,8 +94,14 @@ void native_run_state::on_taken(const proto::Reply& x) {
     return on_trouble(fresh.error());
   auto loader = std::make_shared<journal_loader>(
     place, head, std::move(fresh.value()), true);
-  loader->run([this](auto y, auto f) { ask(std::move(y), std::move(f)); },
-              [this](auto y) { on_loaded(std::move(y)); });
+  loader->run(
+    [this](auto y, auto f) {
+      ask(std::move(y), [this, f](const proto::Reply& reply) {
+        const user_call marked{culprit(load_call)};
+        f(reply);
+      });
+    },
+    [this](auto y) { on_loaded(std::move(y)); });
 }
 
 void native_run_state::on_loaded(result<journal_loader::loaded> x) {
@@ -135,15 +147,8 @@ service_handler native_run_state::make_handler() {
 }
 
 result<std::unique_ptr<native_service>> native_run_state::make_service() const {
-  std::string why = "it threw something that is not a std::exception";
-  try {
-    return options.make();
-  } catch (const std::exception& x) {
-    why = x.what();
-  } catch (...) {
-    // `why` says so already.
-  }
-  return error{ec::corrupt_store, "its class cannot be instantiated: " + why};
+  const user_call marked{culprit(load_call)};
+  return instantiate(options.make);
 }
 
 void native_run_state::on_trouble(const error& why) {
@@ -163,10 +168,21 @@ void native_run_state::on_trouble(const error& why) {
 void native_run_state::on_call(native_call& x) {
   auto& lease = options.start.lease;
   // The call may have been queued while the node was frozen.
-  if (over || leaving || !core || (lease && lease->is_over()))
+  if (over || leaving || !core || core->failure()
+      || (lease && lease->is_over()))
     return x.answer({std::nullopt, service_refusal::not_ready});
   tickets.emplace(++last_ticket, std::move(x.answer));
-  core->handle(last_ticket, x.call, clock::now());
+  auto call = call_of(x.call);
+  options.progress->call = call;
+  {
+    const user_call marked{culprit(call)};
+    core->handle(last_ticket, x.call, clock::now(),
+                 options.faults->cause_of(options.start.who.service, call));
+  }
+  options.progress->call = 0;
+  ++options.progress->handled;
+  if (core->failure())
+    options.faults->add(culprit(call, "could not apply its events"));
   pump();
 }
 
@@ -194,22 +210,33 @@ void native_run_state::pump() {
   if (over || !core)
     return;
   auto now = clock::now();
-  if (auto x = core->next_append(now, leaving))
+  if (auto x = core->next_append(now, leaving || core->failure()))
     append(std::move(*x));
   for (auto sequence : core->take_lookups())
     look_up(sequence);
   answer_all();
-  if (core->failure())
-    return finish(proto::SERVICE_FAILED, core->failure()->message);
+
   // Does not wait for a snapshot that is under way: the journal refuses it as
   // soon as there is another owner.
   if (leaving && core->is_idle())
     return finish(proto::SERVICE_STOPPED, {});
+  if (core->failure() && core->is_idle())
+    return reload();
   auto limits = limits_of(options.start.spec);
   if (limits.reply_when_durable || core->is_idle() || ticking)
     return;
   ticking = true;
   self->delayed_send(self, limits.capture_interval, caf::tick_atom::value);
+}
+
+void native_run_state::reload() {
+  log::warn("service {} loads its state again: {}", options.start.who.service,
+            core->failure()->message);
+  core->end();
+  answer_all();
+  core.reset();
+  began = clock::now();
+  on_open();
 }
 
 void native_run_state::append(proto::JournalAppend x) {
@@ -248,7 +275,7 @@ void native_run_state::look_up(uint64_t sequence) {
   read.set_what(proto::ReadJournal::REPLY);
   read.set_after(sequence);
   ask(std::move(request), [this, sequence](const proto::Reply& x) {
-    if (!over)
+    if (!over && core)
       on_looked_up(sequence, x);
   });
 }
@@ -288,14 +315,15 @@ void native_run_state::consider_snapshot() {
       || clock::now() < snapshot_not_before)
     return;
   snapshot_under_way = true;
-  auto fresh = make_service();
-  if (!fresh)
-    return on_snapshot({{}, fresh.error().message});
+  if (auto cause
+      = options.faults->cause_of(options.start.who.service, snapshot_call);
+      !cause.empty())
+    return on_snapshot({{}, "it " + cause + " in save() or load()", true});
   snapshot_run_options x;
   x.place = place;
   x.head = head;
-  x.fresh = std::make_shared<std::unique_ptr<native_service>>(
-    std::move(fresh.value()));
+  x.make = options.make;
+  x.culprit = culprit(snapshot_call);
   x.cluster = options.here.cluster;
   x.observer = caf::actor_cast<snapshot_observer>(self);
   if (options.threads)
@@ -306,6 +334,12 @@ void native_run_state::consider_snapshot() {
 
 void native_run_state::on_snapshot(const snapshot_made& x) {
   snapshot_under_way = false;
+  auto before = std::exchange(warning, x.is_fault_of_service
+                                         ? "its journal keeps growing, because "
+                                             + x.problem
+                                         : "");
+  if (warning != before && core && !leaving)
+    say(proto::SERVICE_READY);
   if (x.problem.empty()) {
     snapshot_pause = options.first_snapshot_pause;
     head = x.head;
@@ -330,13 +364,18 @@ void native_run_state::ask(proto::Request x,
           });
 }
 
-void native_run_state::say(proto::ServiceStatus status, std::string why) {
+void native_run_state::say(proto::ServiceStatus status,
+                           const std::string& why) {
   self->send(options.here.observer,
              instance_news{options.start.who, options.start.epoch, status,
-                           std::move(why)});
+                           clean_utf8(why, max_report_bytes),
+                           status == proto::SERVICE_READY
+                             ? clean_utf8(warning, max_report_bytes)
+                             : ""});
 }
 
-void native_run_state::finish(proto::ServiceStatus status, std::string why) {
+void native_run_state::finish(proto::ServiceStatus status,
+                              const std::string& why) {
   if (std::exchange(over, true))
     return;
   options.here.services->erase(options.start.who, options.start.epoch);
@@ -344,7 +383,7 @@ void native_run_state::finish(proto::ServiceStatus status, std::string why) {
     core->end();
     answer_all();
   }
-  say(status, std::move(why));
+  say(status, why);
   self->quit();
 }
 

@@ -8,11 +8,13 @@
 #include "actors/services/snapshot_run.hpp"
 #include "runtime/service/journal_loader.hpp"
 #include "runtime/service/native_core.hpp"
+#include "runtime/service/service_faults.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -34,11 +36,26 @@ using native_run_actor = instance_actor::extend<caf::reacts_to<native_call>,
                                                 // Takes the journal again.
                                                 caf::reacts_to<caf::open_atom>>;
 
+/// What the thread of a native service is doing, for whoever watches for a
+/// hang.
+struct native_progress {
+  /// Number of requests that it has handled.
+  std::atomic<uint64_t> handled = 0;
+
+  /// The `call_of` the request that it is handling; 0 if there is none.
+  std::atomic<uint64_t> call = 0;
+};
+
 /// Start options of NATIVE_RUN.
 struct native_run_options {
   instance_start start;
   instance_surroundings here;
   std::function<std::unique_ptr<native_service>()> make;
+
+  std::shared_ptr<service_faults> faults = std::make_shared<service_faults>();
+
+  std::shared_ptr<native_progress> progress
+    = std::make_shared<native_progress>();
   /// Whether snapshots are made in threads of their own; off in tests.
   bool threads = true;
   /// A snapshot is made once the events since the last one are larger than both
@@ -113,12 +130,22 @@ struct native_run_state {
 
   void consider_snapshot();
 
+  /// Replaces a service object whose `apply` has thrown with one from the
+  /// journal.
+  void reload();
+
+  /// Describes a call into this instance.
+  proto::CodeFault culprit(uint64_t call, std::string cause = {}) const {
+    return fault_of({options.start.who, options.start.epoch}, call,
+                    std::move(cause));
+  }
+
   void ask(proto::Request x, std::function<void(const proto::Reply&)> f);
 
-  void say(proto::ServiceStatus status, std::string why = {});
+  void say(proto::ServiceStatus status, const std::string& why = {});
 
   /// Answers whoever still waits, reports *status* and ends.
-  void finish(proto::ServiceStatus status, std::string why);
+  void finish(proto::ServiceStatus status, const std::string& why);
 
   // -- member variables -------------------------------------------------------
 
@@ -149,6 +176,9 @@ struct native_run_state {
   bool over = false;
 
   bool snapshot_under_way = false;
+
+  /// Why the last snapshot has failed, for users; empty if it has not.
+  std::string warning;
 
   std::chrono::milliseconds snapshot_pause{0};
 

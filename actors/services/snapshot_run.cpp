@@ -4,6 +4,8 @@
 #include "actors/services/snapshot_run.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/os/crash_report.hpp"
+#include "runtime/service/service_calls.hpp"
 
 #include <caf/sec.hpp>
 
@@ -23,38 +25,43 @@ constexpr size_t most_bytes = size_t{256} << 20;
 } // namespace
 
 void snapshot_run_state::on_open() {
-  if (!options.fresh)
+  if (!options.make)
     return begin(std::move(options.bytes), options.head.last());
+  const user_call marked{options.culprit};
+  auto fresh = instantiate(options.make);
+  if (!fresh)
+    return fail(fresh.error());
   auto loader = std::make_shared<journal_loader>(
-    options.place, options.head, std::move(*options.fresh), false);
-  loader->run([this](auto x, auto f) { ask(std::move(x), std::move(f)); },
-              [this](auto x) { on_loaded(std::move(x)); });
+    options.place, options.head, std::move(fresh.value()), false);
+  loader->run(
+    [this](auto x, auto f) {
+      ask(std::move(x), [this, f](const proto::Reply& reply) {
+        const user_call loading{options.culprit};
+        f(reply);
+      });
+    },
+    [this](auto x) { on_loaded(std::move(x)); });
 }
 
 void snapshot_run_state::on_loaded(result<journal_loader::loaded> x) {
   if (!x)
-    return finish({}, x.error().message);
+    return fail(x.error());
   auto after = x.value().through;
   if (after == options.head.snapshot())
     return finish(options.head, {});
-  std::string state;
-  try {
-    state = x.value().service->save();
-  } catch (const std::exception& why) {
-    return finish({}, "its state cannot be saved: " + std::string{why.what()});
-  } catch (...) {
-    return finish({}, "its state cannot be saved: it threw something that is "
-                      "not a std::exception");
-  }
-  begin(std::move(state), after);
+  auto state = save_and_verify(std::move(x.value().service), options.make);
+  if (!state)
+    return fail(state.error());
+  begin(std::move(state.value()), after);
 }
 
 void snapshot_run_state::begin(std::string state, uint64_t after) {
   bytes = std::move(state);
   through = after;
   if (bytes.size() > most_bytes)
-    return finish({}, "its state has " + std::to_string(bytes.size())
-                        + " bytes, more than 256 MiB");
+    return fail({ec::corrupt_store, "its state has "
+                                      + std::to_string(bytes.size())
+                                      + " bytes, more than 256 MiB"});
   send_chunk();
 }
 
@@ -87,6 +94,12 @@ void snapshot_run_state::ask(proto::Request x,
           [f](const caf::error& why) {
             f(refusal(to_error(unknown_outcome(why))));
           });
+}
+
+void snapshot_run_state::fail(const error& why) {
+  self->send(options.observer,
+             snapshot_made{{}, why.message, why.code == ec::corrupt_store});
+  self->quit();
 }
 
 void snapshot_run_state::finish(proto::JournalHead head, std::string problem) {

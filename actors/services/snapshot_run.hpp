@@ -12,6 +12,7 @@
 #include <caf/typed_event_based_actor.hpp>
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 
@@ -21,6 +22,9 @@ namespace coppice {
 struct snapshot_made {
   proto::JournalHead head;
   std::string problem;
+
+  /// The problem is in the service's code or state, and not in the cluster.
+  bool is_fault_of_service = false;
 };
 
 using snapshot_observer = caf::typed_actor<caf::reacts_to<snapshot_made>>;
@@ -32,9 +36,12 @@ using snapshot_run_actor = caf::typed_actor<caf::reacts_to<caf::open_atom>>;
 struct snapshot_run_options {
   journal_place place;
   proto::JournalHead head;
-  /// Service object without state, to be loaded from the journal; null if
-  /// *bytes* is the state as of the last item.
-  std::shared_ptr<std::unique_ptr<native_service>> fresh{};
+  /// Makes service objects without state, to be loaded from the journal; null
+  /// if *bytes* is the state as of the last item.
+  std::function<std::unique_ptr<native_service>()> make{};
+
+  /// Reported if one of those objects crashes.
+  proto::CodeFault culprit{};
   std::string bytes{};
   api_actor cluster;
   snapshot_observer observer;
@@ -67,6 +74,9 @@ struct snapshot_run_state {
   void ask(proto::Request x, std::function<void(const proto::Reply&)> f);
 
   void finish(proto::JournalHead head, std::string problem);
+
+  /// Ends without a snapshot.
+  void fail(const error& why);
 
   // -- member variables -------------------------------------------------------
 

@@ -3,28 +3,12 @@
 
 #include "runtime/service/journal_loader.hpp"
 
+#include "runtime/service/service_calls.hpp"
+
 #include <exception>
 #include <utility>
 
 namespace coppice {
-
-namespace {
-
-/// Calls code of the service and turns exceptions into errors.
-/// @param doing Description of the failure, for the message.
-template <class F>
-result<> call_guarded(const std::string& doing, F f) {
-  try {
-    return f();
-  } catch (const std::exception& why) {
-    return error{ec::corrupt_store, doing + ": " + why.what()};
-  } catch (...) {
-    return error{ec::corrupt_store,
-                 doing + ": it threw something other than a std::exception"};
-  }
-}
-
-} // namespace
 
 proto::Request journal_request(const journal_place& x,
                                const proto::JournalCommand& change) {

@@ -126,7 +126,7 @@ void native_core::remember(const std::vector<proto::JournalItem>& ids) {
 // -- requests -----------------------------------------------------------------
 
 void native_core::handle(uint64_t ticket, const proto::ServiceCall& x,
-                         clock::time_point now) {
+                         clock::time_point now, const std::string& fault) {
   if (over_ || failure_)
     return refuse(ticket, service_refusal::not_here);
   if (x.id().empty() || x.id().size() > most_id_bytes)
@@ -135,6 +135,13 @@ void native_core::handle(uint64_t ticket, const proto::ServiceCall& x,
   auto fingerprint = fingerprint_of(x);
   if (auto known = known_.find(x.id()); known != known_.end())
     return repeat(ticket, known->second, fingerprint);
+  if (!fault.empty())
+    return say(
+      ticket,
+      say_why(
+        500,
+        "this request had no effect, and is not delivered again: the service "
+          + fault));
   service_effect effect;
   auto thrown = caught([&] { effect = service_->handle(to_request(x)); });
   if (thrown)
@@ -179,8 +186,8 @@ void native_core::add_effect(uint64_t ticket, const proto::ServiceCall& x,
   if (thrown) {
     failure_
       = error{ec::system_failure, "an event cannot be applied: " + *thrown};
-    refuse(ticket, service_refusal::not_here);
-    return end();
+    return say(
+      ticket, say_why(500, "this request had no effect: " + failure_->message));
   }
   auto& next = queue_.emplace_back();
   next.reply = to_answer(std::move(effect.reply));

@@ -82,8 +82,10 @@ public:
 
   /// Handles a request; `take_answers` returns its answer, at once or later.
   /// @param ticket Unique number, chosen by the caller.
+  /// @param fault What the request has caused before, if anything. It then gets
+  ///              an error.
   void handle(uint64_t ticket, const proto::ServiceCall& x,
-              clock::time_point now);
+              clock::time_point now, const std::string& fault = {});
 
   /// Returns the next append, if one is due: only once until `appended` or
   /// `append_lost`.
@@ -117,7 +119,8 @@ public:
 
   // -- properties -------------------------------------------------------------
 
-  /// Returns why the service cannot continue, if it has failed.
+  /// Returns why the service object is unusable, if `apply` has thrown. The
+  /// effects of earlier requests still become durable.
   const std::optional<error>& failure() const noexcept {
     return failure_;
   }

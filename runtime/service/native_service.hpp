@@ -60,8 +60,8 @@ public:
   virtual service_effect handle(const service_request& x) const = 0;
 
   /// Applies an event that `handle` returned, here or elsewhere, recently or
-  /// long ago. Must depend only on the event and the state. An exception ends
-  /// the service, because its state would not match the events.
+  /// long ago. Must depend only on the event and the state. After an exception,
+  /// the request gets a 500, and a new object loads the state from before it.
   virtual void apply(std::string_view event) = 0;
 
   /// Returns the whole state for `load`, at most 256 MiB. Called on a separate
