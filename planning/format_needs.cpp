@@ -71,6 +71,8 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {lasting_changes_format, "hang_timeout for a native service"},
+   .in_service = has_native_hang_timeout},
   {.need = {lasting_changes_format, "calendars of products"},
    .in_change = [](auto& x) {
      return any_of(x.put_calendars(), [](auto& y) { return !y.product().empty(); });

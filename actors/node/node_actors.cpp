@@ -424,6 +424,9 @@ private:
     options.cluster = caf::actor_cast<api_actor>(cluster_);
     options.services = services_;
     options.classes = std::move(code_.services);
+    for (auto& crash : start_.crashes)
+      options.faults->add(crash);
+    options.stuck = stuck_;
 
     options.launcher = commands_.launcher;
     has_kept_services_ = !commands_.instances.empty();

@@ -3,6 +3,7 @@
 
 #include "actors/services/service_host.hpp"
 
+#include "actors/failed_check.hpp"
 #include "actors/replies.hpp"
 #include "actors/services/native_run.hpp"
 #include "actors/services/process_run.hpp"
@@ -11,6 +12,7 @@
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/share/holdings.hpp"
+#include "runtime/text/duration.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -61,6 +63,8 @@ void service_host_state::poll() {
   x.set_is_stopping(stopping);
   for (auto& [key, y] : all)
     *x.add_reports() = y.report;
+  for (auto& fault : options.faults->own())
+    *x.add_faults() = std::move(fault);
   question_mark mark{++last_question, now(), std::chrono::steady_clock::now()};
   // CLUSTER_LINK always answers.
   self->request(options.cluster, caf::infinite, std::move(request))
@@ -82,6 +86,9 @@ void service_host_state::on_rows(const question_mark& question,
   // An older answer may arrive after a newer one.
   if (question.number != last_question)
     return;
+  if (answered)
+    options.faults->set_shared(
+      {x.services().faults().begin(), x.services().faults().end()});
   auto is_new = answered && x.services().version() != rows.version();
   if (is_new)
     rows = x.services();
@@ -123,8 +130,10 @@ void service_host_state::carry_out() {
   for (auto& [key, x] : all)
     has.emplace(key, x.state);
   auto plan = plan_host(rows, options.node, options.incarnation, has);
+  // A native instance may hang, so it is watched until its thread has returned.
   for (auto& key : plan.forget)
-    all.erase(key);
+    if (auto& x = all.at(key); !x.run || x.native.progress.expired())
+      all.erase(key);
   for (auto& key : plan.end)
     end(key, all.at(key).state.leaving ? "it was killed"
                                        : "it was moved or replaced");
@@ -214,7 +223,7 @@ std::string service_host_state::impossible(const proto::ServiceSpec& x) const {
   auto where = " on node " + options.node;
   if (x.form() == proto::PROCESS_SERVICE)
     return options.launcher ? "" : "there is no launcher" + where;
-  auto& wanted = x.native_class().empty() ? x.name() : x.native_class();
+  auto& wanted = class_of(x);
   if (options.classes.contains(wanted))
     return {};
   return "the program" + where + " has no service class '" + wanted + "'";
@@ -265,9 +274,9 @@ instance_actor service_host_state::spawn(instance_start x,
       self->spawn(process_run, std::move(how)));
   }
   native_run_options how;
-  auto& wanted
-    = x.spec.native_class().empty() ? x.spec.name() : x.spec.native_class();
-  how.make = options.classes.at(wanted);
+  how.make = options.classes.at(class_of(x.spec));
+  how.faults = options.faults;
+  all.at({x.who, x.epoch}).native = {how.progress, hang_timeout_of(x.spec)};
   how.start = std::move(x);
   how.here = std::move(here);
   how.threads = options.threads;
@@ -285,7 +294,8 @@ void service_host_state::on_news(const instance_news& x) {
   if (x.status == proto::SERVICE_FAILED)
     log::warn("service {} failed: {}", x.who.service, x.why);
   auto changed = y.report.status() != x.status || y.report.why() != x.why
-                 || y.report.warning() != x.warning;
+                 || y.report.warning() != x.warning
+                 || y.report.is_stopping() != x.is_stopping;
   y.report.set_status(x.status);
   y.report.set_why(x.why);
   y.report.set_warning(x.warning);
@@ -306,6 +316,30 @@ void service_host_state::on_leave_over(const leave_over& x) {
 void service_host_state::on_tick() {
   schedule_tick(self, options.tick);
   end_unrenewed();
+  for (auto& [key, x] : all)
+    end_if_hung(key, x);
+}
+
+void service_host_state::end_if_hung(const instance_key& key, hosted& x) {
+  auto progress = x.native.progress.lock();
+  if (!progress || x.native.is_hung())
+    return;
+  auto call = progress->call.load();
+  x.native.silence.look(self->clock().now(), progress->handled, call != 0);
+  if (!x.native.is_hung())
+    return;
+  auto cause = "has not returned from a request for "
+               + format_duration(x.native.timeout);
+  options.faults->add(fault_of(key, call, cause));
+  options.stuck->expect({progress, self->clock().now(),
+                         "service " + key.who.service + ' ' + cause});
+  if (!x.is_sole)
+    on_news({key.who, key.epoch, proto::SERVICE_FAILED, "it " + cause});
+  end(key, "it " + cause);
+  // An exclusive instance keeps its place until the process has ended.
+  on_news(
+    {key.who, key.epoch, proto::SERVICE_UNHEALTHY, "it " + cause, {}, true});
+  look_whether_stopped();
 }
 
 void service_host_state::end_unrenewed() {
@@ -320,7 +354,7 @@ void service_host_state::on_down(const caf::down_msg& x) {
       y.run = nullptr;
       // It may have ended with an exception.
       on_news({key.who, key.epoch, proto::SERVICE_FAILED,
-               "it ended by itself; see the log of its node"});
+               "its actor failed: " + describe_end(self->system(), x.reason)});
       break;
     }
   // Another epoch may be waiting for this one to end.
@@ -376,7 +410,7 @@ void service_host_state::look_whether_stopped() {
   if (!stop_reason)
     return;
   for (auto& [key, x] : all)
-    if (x.run && !stays(x))
+    if (x.run && !stays(x) && !x.native.is_hung())
       return;
   // The cluster has been told of each end, or has not answered.
   self->quit(*stop_reason);

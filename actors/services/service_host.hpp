@@ -7,13 +7,16 @@
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
 #include "actors/services/instance.hpp"
+#include "actors/services/native_run.hpp"
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/environments/preparation.hpp"
 #include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "config/node/node_config.hpp"
+#include "runtime/health/stuck_threads.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
+#include "runtime/service/hang_watch.hpp"
 #include "runtime/service/host_plan.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
@@ -72,6 +75,10 @@ struct service_host_options {
   std::shared_ptr<local_services> services;
   /// Native classes of this program.
   service_classes classes;
+
+  std::shared_ptr<service_faults> faults = std::make_shared<service_faults>();
+
+  std::shared_ptr<stuck_threads> stuck = std::make_shared<stuck_threads>();
   /// Starts commands; invalid if this node runs no process services.
   launcher_actor launcher;
   /// Folder for the output of processes.
@@ -123,6 +130,17 @@ struct service_host_state {
     std::chrono::steady_clock::time_point at{};
   };
 
+  /// Watches the thread of a native service.
+  struct native_watch {
+    std::weak_ptr<native_progress> progress;
+    std::chrono::milliseconds timeout{0};
+    hang_watch silence{};
+
+    bool is_hung() const {
+      return timeout.count() > 0 && silence.silence() >= timeout;
+    }
+  };
+
   struct hosted {
     hosted_instance state;
     /// Whether its place must stay empty until nothing of it runs.
@@ -132,6 +150,8 @@ struct service_host_state {
     /// How long it may take to finish its requests and save its state.
     std::chrono::milliseconds work{0};
     instance_actor run;
+
+    native_watch native;
     bool is_adoptable = false;
     bool is_daemon = false;
     /// Kept until its successor is known, so that no task gets in between.
@@ -173,6 +193,9 @@ struct service_host_state {
 
   /// Ends exclusive instances whose lease has expired.
   void end_unrenewed();
+
+  /// Gives up a native instance that has been in one request for too long.
+  void end_if_hung(const instance_key& key, hosted& x);
 
   /// Returns when leases end; never, if the cluster has not said.
   std::chrono::nanoseconds lease_ends() const;

@@ -104,6 +104,16 @@ bool service_placer_state::reload() {
   return true;
 }
 
+void service_placer_state::read_managers() {
+  // `reload` handles a failed read.
+  std::ignore = store->read([this](const table_view& view, uint64_t) {
+    planner->managers.clear();
+    for (auto& x : get_managers(view))
+      if (!x.removed())
+        planner->managers.insert(x.name());
+  });
+}
+
 bool service_placer_state::has_changed() const {
   auto newest = version;
   auto read = store->read([&](const table_view& view, uint64_t) {
@@ -151,6 +161,8 @@ void service_placer_state::on_tick() {
   schedule_tick(self, options.tick);
   planner->hosts.sweep(now());
   planner->reach.sweep(now());
+  if (!rows.empty())
+    read_managers();
   std::erase_if(failed_drops, [this](auto& x) {
     return x.first <= now() && dropping.erase(x.second) > 0;
   });
@@ -200,8 +212,9 @@ service_placer_state::poll(const proto::ServicesRequest& x) {
     planner->reach.heard(x, now());
   if (x.known() == 0)
     wait = {};
-  polls.push_back(
-    {x.known(), now() + wait, self->make_response_promise<proto::Reply>()});
+  polls.push_back({x.known(), now() + wait,
+                   self->make_response_promise<proto::Reply>(),
+                   !x.node().empty()});
   if (wait.count() == 0 || x.known() != version)
     schedule_dispatch();
   return polls.back().answer;
@@ -236,8 +249,14 @@ void service_placer_state::on_dispatch() {
 }
 
 void service_placer_state::answer_asked(const std::optional<error>& why) {
-  for (auto& x : std::exchange(asked, {}))
-    x.answer.deliver(why ? refusal(*why) : answer_to(x.known));
+  auto faults = planner->hosts.faults(now());
+  for (auto& x : std::exchange(asked, {})) {
+    auto reply = why ? refusal(*why) : answer_to(x.known);
+    if (!why && x.is_from_node)
+      reply.mutable_services()->mutable_faults()->Add(faults.begin(),
+                                                      faults.end());
+    x.answer.deliver(std::move(reply));
+  }
   schedule_dispatch();
 }
 

@@ -63,6 +63,7 @@ struct service_placer_state {
     uint64_t known = 0;
     time_point until{};
     promise answer;
+    bool is_from_node = false;
   };
 
   /// A change that a user wants.
@@ -127,6 +128,9 @@ struct service_placer_state {
   /// Returns whether somebody else has changed a service: the REGENERATOR marks
   /// the place of an instance that is to be regenerated.
   bool has_changed() const;
+
+  /// Tells the planner which nodes are managers.
+  void read_managers();
 
   void schedule_dispatch();
 

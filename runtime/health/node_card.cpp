@@ -39,6 +39,7 @@ void describe(const node_entry& x, std::optional<int64_t> shift_ms,
   out.set_version(card.version());
   out.set_tls(card.tls());
   out.set_fleet(card.fleet());
+  *out.mutable_service_classes() = card.service_classes();
   out.set_api_url(card.api_url());
   out.set_dashboard_url(card.dashboard_url());
   out.add_notes(x.start.node + (x.state == node_state::left ? " has " : " is ")

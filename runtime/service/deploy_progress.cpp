@@ -4,6 +4,7 @@
 #include "runtime/service/deploy_progress.hpp"
 
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 
 #include <algorithm>
 
@@ -71,7 +72,8 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
     auto is_current = place.revision() == x.revision();
     // If there is a good revision, the cluster reports the failure after it has
     // rolled back.
-    if (is_current && place.status() == proto::SERVICE_FAILED
+    if (((is_current && place.status() == proto::SERVICE_FAILED)
+         || place.why() == describe_missing_class(x.spec()))
         && !x.deploy().has_good())
       return {progress_state::failed, name + " failed: " + place.why()};
     if (is_current && place.status() == proto::SERVICE_UNHEALTHY)

@@ -4,6 +4,7 @@
 #include "runtime/service/drain_progress.hpp"
 
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/environment.hpp"
 
 #include <algorithm>
@@ -21,6 +22,7 @@ services_left find_left(const std::string& node, const proto::NodesReply& nodes,
         labels.push_back(std::string{tool_label_prefix} + tool);
       return x.worker() && x.state() == "healthy" && x.drained_ms() == 0
              && accepts_fleet(row.spec(), x.fleet())
+             && has_code_for(row.spec(), x.service_classes())
              && labels_match(rules, labels);
     });
     auto& list = can_move ? out.moving : out.staying;

@@ -10,7 +10,9 @@ namespace coppice {
 
 void service_planner::follow_adoption(const look& x,
                                       proto::ServicePlace& place) {
-  if (!place.is_adoptable() || is_over(place))
+  auto may_crash_node = x.row.spec().form() == proto::NATIVE_SERVICE
+                        && hosts.has_user_code(place.node());
+  if ((!place.is_adoptable() && !may_crash_node) || is_over(place))
     return;
   auto adopted = place;
   adopted.set_incarnation(hosts.latest_start(place.node()));
@@ -35,6 +37,8 @@ bool service_planner::awaits_adoption(const look& x,
   auto away = x.now - *seen->second.away_since;
   if (node == settled)
     return false;
+  if (!place.is_adoptable())
+    return node != silent && away < retry_.crash_report;
   if (outlives_restart(x.row, place))
     return node == regenerated || away < retry_.adoption;
   if (candidates(x, place.instance(), x.row.spec()).empty())

@@ -47,7 +47,7 @@ void service_hosts::learn(const node_entry& x) {
   if (known.row.changed > x.changed)
     return;
   auto card = decode_card(x.card);
-  known = {x, {card.labels().begin(), card.labels().end()}, card.fleet()};
+  known = {x, {card.labels().begin(), card.labels().end()}, card};
 }
 
 bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
@@ -68,6 +68,7 @@ bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
   known.room = x.has_room() ? std::optional{from_room(x.room())} : std::nullopt;
   known.is_stopping = x.is_stopping();
   known.reports.assign(x.reports().begin(), x.reports().end());
+  known.faults.assign(x.faults().begin(), x.faults().end());
   return !same;
 }
 
@@ -186,6 +187,51 @@ bool service_hosts::lacks(const proto::ServicePlace& place,
   return host && host->known >= version && !report(place, service);
 }
 
+bool service_hosts::is_class_missing(const proto::ServiceSpec& spec) const {
+  auto has_workers = false;
+  for (auto& [node, x] : list_) {
+    auto& classes = x.card.service_classes();
+    if (x.card.worker() && (classes.empty() || has_code_for(spec, classes)))
+      return false;
+    has_workers = has_workers || x.card.worker();
+  }
+  return has_workers;
+}
+
+bool service_hosts::has_user_code(const std::string& node) const {
+  auto found = list_.find(node);
+  return found != list_.end() && found->second.card.has_user_code();
+}
+
+const proto::CodeFault*
+service_hosts::crash_at(const proto::ServicePlace& place) const {
+  // Only the faults that have ended a process have its incarnation.
+  if (auto found = hosts_.find(place.node()); found != hosts_.end())
+    for (auto& x : found->second.faults)
+      if (x.incarnation() == place.incarnation() && x.epoch() == place.epoch())
+        return &x;
+  return nullptr;
+}
+
+std::vector<proto::CodeFault> service_hosts::faults(time_point now) const {
+  constexpr size_t max_shared_faults = 256;
+  std::vector<proto::CodeFault> out;
+  for (auto& [node, x] : hosts_)
+    if (now < x.asked + limits_.patience)
+      out.insert(out.end(), x.faults.begin(), x.faults.end());
+  std::ranges::sort(out, std::greater{}, &proto::CodeFault::epoch);
+  out.resize(std::min(out.size(), max_shared_faults));
+  return out;
+}
+
+bool service_hosts::are_healthy(const std::set<std::string>& nodes) const {
+  return std::ranges::all_of(nodes, [this](auto& node) {
+    auto found = list_.find(node);
+    return found != list_.end()
+           && found->second.row.state == node_state::healthy;
+  });
+}
+
 bool service_hosts::is_reachable(const listed_node& x, time_point now) const {
   auto& row = x.row;
   auto* host = find(row.start.node, row.start.incarnation);
@@ -203,7 +249,9 @@ service_hosts::candidate_for(const listed_node& x,
   auto& start = x.row.start;
   auto& host = *find(start.node, start.incarnation);
   if ((!host.knows_deploys && has_deploy_keys(spec))
-      || (!host.room && has_daemon_keys(spec)) || !accepts_fleet(spec, x.fleet))
+      || (!host.room && has_daemon_keys(spec))
+      || !accepts_fleet(spec, x.card.fleet())
+      || !has_code_for(spec, x.card.service_classes()))
     return std::nullopt;
   return candidate{start.node, start.incarnation, host.own_machine_only,
                    host.knows_deploys, host.room};
@@ -245,6 +293,8 @@ std::string service_hosts::why_none(const proto::ServiceSpec& spec,
   if (!candidates(spec, now).empty())
     return "it waits for a node with room for " + describe_size(size_of(spec))
            + "; all are too small, or other services have booked them";
+  if (is_class_missing(spec))
+    return describe_missing_class(spec);
   std::string mismatch;
   auto any = false;
   for (auto& [node, x] : list_) {
@@ -252,9 +302,12 @@ std::string service_hosts::why_none(const proto::ServiceSpec& spec,
       continue;
     any = true;
     auto why = explain_mismatch(rules, x.labels);
-    if (!why && !accepts_fleet(spec, x.fleet))
+    if (!why && !accepts_fleet(spec, x.card.fleet()))
       return "it runs on a fleet only if it asks for it, with the label fleet="
-             + x.fleet;
+             + x.card.fleet();
+    if (auto& classes = x.card.service_classes();
+        !why && !classes.empty() && !has_code_for(spec, classes))
+      return "no available node has the service class '" + class_of(spec) + "'";
     if (!why && !candidate_for(x, spec))
       return "node " + node + " runs a version that does not know all its keys";
     if (why && mismatch.empty())

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -125,6 +126,20 @@ public:
   bool lacks(const proto::ServicePlace& place, const std::string& service,
              uint64_t version) const;
 
+  /// Returns whether there are workers, and none has the class of *spec*.
+  bool is_class_missing(const proto::ServiceSpec& spec) const;
+
+  /// See `NodeCard`.
+  bool has_user_code(const std::string& node) const;
+
+  /// Returns how the instance at *place* has crashed its node, or null.
+  const proto::CodeFault* crash_at(const proto::ServicePlace& place) const;
+
+  /// Returns the latest calls that no instance may repeat.
+  std::vector<proto::CodeFault> faults(time_point now) const;
+
+  bool are_healthy(const std::set<std::string>& nodes) const;
+
   /// A node that may be given a service.
   struct candidate {
     std::string node;
@@ -170,12 +185,13 @@ private:
     std::optional<resources> room{};
     bool is_stopping = false;
     std::vector<proto::ServiceReport> reports;
+    std::vector<proto::CodeFault> faults;
   };
 
   struct listed_node {
     node_entry row;
     std::vector<std::string> labels;
-    std::string fleet;
+    proto::NodeCard card;
   };
 
   // -- properties -------------------------------------------------------------

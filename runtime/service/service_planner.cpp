@@ -95,6 +95,7 @@ service_planner::next_of(const proto::ServiceRow& row, bool is_dropped,
   for (auto& place : x.places) {
     follow_adoption(x, place);
     merge_report(x, place);
+    follow_native(x, place);
     if (is_staying(place) && awaits_adoption(x, place)) {
       place.set_status(proto::SERVICE_STARTING);
       place.set_why("node " + place.node()
@@ -168,6 +169,8 @@ void service_planner::merge_report(look& x, proto::ServicePlace& place) {
     case proto::SERVICE_STARTING:
     case proto::SERVICE_READY:
     case proto::SERVICE_UNHEALTHY:
+      if (said->is_stopping()) // It hangs, and ends only with its node.
+        place.set_is_stopping(true);
       if (leaves)
         return;
       break;
@@ -272,6 +275,7 @@ bool service_planner::has_ended(const look& x,
            || hosts.lease_is_over(place.node(), x.now);
   if (place.status() == proto::SERVICE_FAILED)
     return !x.must_run(place.instance()) || x.twin_of(place)
+           || has_untried_node(x)
            || !pause_of(x, place.instance(), x.revision_to_give());
   return place.status() == proto::SERVICE_STOPPED
          || ((place.status() == proto::SERVICE_LEAVING

@@ -15,6 +15,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -73,6 +74,10 @@ struct service_retry_limits {
   std::chrono::milliseconds adoption{35'000};
   /// ... and any other instance, whose requests wait meanwhile.
   std::chrono::milliseconds quick_adoption{2'000};
+
+  /// Time for a node's next start to name the request that has crashed a native
+  /// service. Without that, the request would crash the next node too.
+  std::chrono::milliseconds crash_report{5'000};
 };
 
 /// Decides where services run.
@@ -126,6 +131,9 @@ public:
   /// Whether the tables let a place move to a later start of its node.
   bool can_adopt = false;
 
+  /// The names of the managers.
+  std::set<std::string> managers;
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -142,6 +150,18 @@ private:
     /// Node where it failed; it does not return there before *due*.
     std::string where{};
     time_point due{};
+  };
+
+  /// Where a native service has been able to start.
+  struct native_record {
+    /// The node on which it was last ready.
+    std::string last_ready{};
+
+    /// Its failed starts since then, by node.
+    std::map<std::string, uint32_t> failed_starts{};
+
+    /// The `CodeFault.call` with which its last failure has crashed a node.
+    std::optional<uint64_t> crashed_in{};
   };
 
   /// What was seen of one place.
@@ -196,6 +216,24 @@ private:
 
   /// Returns whether the next start of its node may still adopt an instance.
   bool awaits_adoption(const look& x, const proto::ServicePlace& place) const;
+
+  // -- native services (service_natives.cpp) ----------------------------------
+
+  /// Fails a place that has crashed its node, and updates the `native_record`.
+  void follow_native(const look& x, proto::ServicePlace& place);
+
+  const native_record& native_of(const look& x) const;
+
+  /// Returns whether the next start of the service may crash its node at once.
+  bool crashes_at_start(const look& x) const;
+
+  /// Returns whether a service that could not start should try another node
+  /// without a backoff. That node may run another version of the program.
+  bool has_untried_node(const look& x) const;
+
+  /// Ranks a node by the failures of the service; less is better.
+  std::tuple<uint32_t, bool, bool> risk_on(const look& x,
+                                           const std::string& node) const;
 
   // -- deploys: service_trials.cpp --------------------------------------------
 
@@ -252,6 +290,9 @@ private:
   service_retry_limits retry_;
 
   std::map<place_name, record> records_;
+
+  /// By number of the service.
+  std::map<uint32_t, native_record> natives_;
 
   /// By epoch.
   std::map<uint64_t, life> lives_;

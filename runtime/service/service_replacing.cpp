@@ -203,6 +203,8 @@ service_planner::choose(const look& x, uint32_t instance,
   // Older workers start every instance with the current spec.
   if (revision != x.row.revision())
     std::erase_if(found, [](auto& y) { return !y.knows_deploys; });
+  if (crashes_at_start(x) && !hosts.are_healthy(managers))
+    std::erase_if(found, [&](auto& y) { return managers.contains(y.node); });
   auto* pause = pause_of(x, instance, revision);
   auto cost = [&](const service_hosts::candidate& y) {
     auto own = std::ranges::count_if(x.places, [&](auto& z) {
@@ -213,6 +215,7 @@ service_planner::choose(const look& x, uint32_t instance,
     return std::tuple{
       y.own_machine_only
         || !reach.judge({y.node, y.incarnation}, x.now).gateway.empty(),
+      risk_on(x, y.node),
       pause && pause->where == y.node,
       !(is_last && from.next == bond::returns),
       is_last && from.next == bond::leaves,
@@ -277,7 +280,10 @@ void service_planner::give(look& x, proto::ServicePlace& place) {
   auto next = choose(x, place.instance(), from);
   if (!next) {
     // Nodes may not have found this leader yet.
-    if (hosts.settled(x.now))
+    if (crashes_at_start(x) && !hosts.are_healthy(managers))
+      place.set_why("it has crashed a node, so it starts on a manager only "
+                    "while all managers are up");
+    else if (hosts.settled(x.now))
       place.set_why(look::shortened(hosts.why_none(x.row.spec(), x.now)));
     return;
   }
@@ -286,7 +292,7 @@ void service_planner::give(look& x, proto::ServicePlace& place) {
   // it has not waited for that backoff yet.
   if (auto* pause = pause_of(x, place.instance(), next->revision());
       pause
-      && (pause->where == next->node()
+      && (pause->where == next->node() || crashes_at_start(x)
           || next->revision() != x.revision_to_give()))
     return;
   place = std::move(*next);

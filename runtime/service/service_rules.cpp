@@ -143,7 +143,7 @@ result<> check_combination(const proto::ServiceSpec& x) {
     {"gauge", x.gauges_size() > 0, true, true},
     {x.without_port() ? "hang_timeout without a health_command"
                       : "hang_timeout",
-     x.hang_timeout_ms() > 0, true, x.health_command().empty()},
+     x.hang_timeout_ms() > 0, false, x.health_command().empty()},
     {"input", x.has_files(), true, false},
     {"setup or image", x.has_runs_in(), true, false},
     {"cpus, ram or gpus", x.has_resources(), true, false},

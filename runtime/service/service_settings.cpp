@@ -143,4 +143,25 @@ proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
   return can_keep_instances(row.spec(), out) ? out : x;
 }
 
+const std::string& class_of(const proto::ServiceSpec& x) {
+  return x.native_class().empty() ? x.name() : x.native_class();
+}
+
+bool has_code_for(
+  const proto::ServiceSpec& x,
+  const google::protobuf::RepeatedPtrField<std::string>& classes) {
+  if (x.form() != proto::NATIVE_SERVICE)
+    return true;
+  return classes.empty() ? !has_native_hang_timeout(x)
+                         : std::ranges::count(classes, class_of(x)) > 0;
+}
+
+bool has_native_hang_timeout(const proto::ServiceSpec& x) {
+  return x.form() == proto::NATIVE_SERVICE && x.hang_timeout_ms() > 0;
+}
+
+std::string describe_missing_class(const proto::ServiceSpec& x) {
+  return "the workers' program has no service class '" + class_of(x) + "'";
+}
+
 } // namespace coppice

@@ -60,4 +60,19 @@ bool can_keep_instances(proto::ServiceSpec x, proto::ServiceSpec y);
 proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
                                      const proto::ServiceRow& row);
 
+/// Returns the name of the class of a native service.
+const std::string& class_of(const proto::ServiceSpec& x);
+
+/// Returns whether a node that announces *classes* has the code for *x*. Older
+/// nodes announce none, and may have it.
+bool has_code_for(
+  const proto::ServiceSpec& x,
+  const google::protobuf::RepeatedPtrField<std::string>& classes);
+
+/// Returns whether *x* is a native service with its own `hang_timeout`.
+bool has_native_hang_timeout(const proto::ServiceSpec& x);
+
+/// Says that the class of *x* is on no node. A deploy fails with this.
+std::string describe_missing_class(const proto::ServiceSpec& x);
+
 } // namespace coppice

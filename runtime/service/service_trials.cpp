@@ -47,6 +47,8 @@ void service_planner::prove(look& x) {
 std::string service_planner::deploy_failure(const look& x) const {
   if (!x.row.deploy().has_good() || x.row.removed())
     return {};
+  if (hosts.is_class_missing(x.row.spec()))
+    return describe_missing_class(x.row.spec());
   auto unhealthy_limit = unhealthy_timeout_of(x.row.spec());
   for (auto& place : x.places) {
     if (place.revision() != x.row.revision())
