@@ -182,7 +182,7 @@ void regenerator_state::begin_unasked(const scene& known) {
   if (!expect_format(*store, checksums_format))
     permit.refuse_all(all);
   else if (auto row = permit.review(all, options.policy, state_now()))
-    return begin(std::move(*row), [](const proto::Outcome&) {});
+    return begin(std::move(*row), known, [](const proto::Outcome&) {});
   if (!options.by_itself)
     return;
   std::string held_back;
@@ -190,7 +190,7 @@ void regenerator_state::begin_unasked(const scene& known) {
                          &held_back);
   options.troubles->set_of(name, std::move(held_back));
   if (!worn.empty())
-    begin(std::move(worn.front()), [](const proto::Outcome&) {});
+    begin(std::move(worn.front()), known, [](const proto::Outcome&) {});
 }
 
 void regenerator_state::forget_strangers(const scene& now) {
@@ -244,7 +244,7 @@ void regenerator_state::begin_asked(const scene& now) {
     return on_asked(refused);
   }
   x.proposed = true;
-  begin(row, [this](const proto::Outcome& outcome) { on_asked(outcome); });
+  begin(row, now, [this](const proto::Outcome& outcome) { on_asked(outcome); });
 }
 
 void regenerator_state::on_asked(const proto::Outcome& outcome) {
@@ -300,10 +300,12 @@ void regenerator_state::waiting_ask::finish() {
 
 // -- proposals ----------------------------------------------------------------
 
-void regenerator_state::begin(proto::RegenerationRow row,
+void regenerator_state::begin(proto::RegenerationRow row, const scene& now,
                               std::function<void(const proto::Outcome&)> f) {
   if (!is_of_service(row))
     row.set_drain_deadline_ms(state_now() + options.drain.count());
+  if (!is_of_service(row) && expect_format(*store, lasting_changes_format))
+    add_handed_services(row, now.services);
   log::info("{} starts to regenerate {}: {}", name, describe_target(row),
             row.reason().empty() ? describe(row.cause()) : row.reason());
   proto::RegenerationCommand x;

@@ -145,7 +145,7 @@ struct regenerator_state {
   void propose(proto::RegenerationCommand x,
                const std::function<void(const proto::Outcome&)>& f);
 
-  void begin(proto::RegenerationRow row,
+  void begin(proto::RegenerationRow row, const scene& now,
              std::function<void(const proto::Outcome&)> f);
 
   // -- member variables -------------------------------------------------------

@@ -8,6 +8,7 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/service/service_settings.hpp"
 #include "runtime/spec/label_rules.hpp"
 
 #include <algorithm>
@@ -45,6 +46,7 @@ bool could_have(const proto::NodeCard& card, const proto::ServiceRow& row) {
   auto rules = label_rules_of(row.spec());
   return card.worker() && !row.removed() && !row.stopped()
          && accepts_fleet(row.spec(), card.fleet())
+         && has_code_for(row.spec(), card.service_classes())
          && labels_match(rules, {card.labels().begin(), card.labels().end()});
 }
 
@@ -73,6 +75,32 @@ void look_at_service(regeneration_facts& out, const proto::RegenerationRow& row,
     = std::chrono::milliseconds{service->spec().stop_timeout_ms()};
 }
 
+/// Finds the native services that the node has handed over, and that no other
+/// node has loaded. Its process may be the last one that can.
+void check_handovers(regeneration_facts& out, const proto::RegenerationRow& row,
+                     const std::vector<proto::ServiceRow>& services,
+                     const std::vector<proto::NodeCard>& others) {
+  constexpr ptrdiff_t max_tried_nodes = 3;
+  auto is_loaded = [](auto& x) {
+    return x.status() == proto::SERVICE_READY
+           || x.status() == proto::SERVICE_UNHEALTHY
+           || x.status() == proto::SERVICE_LEAVING;
+  };
+  for (auto& handed : row.handed_over()) {
+    auto* service = find_service(services, handed.name());
+    if (service == nullptr || service->removed() || service->stopped()
+        || std::ranges::any_of(service->places(), is_loaded))
+      continue;
+    out.unloaded = handed.name();
+    auto able = std::ranges::count_if(
+      others, [&](auto& x) { return could_have(x, *service); });
+    auto tries
+      = static_cast<uint64_t>(std::clamp<ptrdiff_t>(able, 1, max_tried_nodes));
+    if (service->failures() >= handed.failures() + tries)
+      out.unloadable = handed.name() + ": " + service->last_failure();
+  }
+}
+
 void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
                   const regeneration_view& all) {
   auto card = out.node ? decode_card(out.node->card) : proto::NodeCard{};
@@ -80,6 +108,7 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
     = !card.manager()
       || count_managers(all.managers, all.nodes, row.node()).has_quorum();
   auto others = cards_beside(row.node(), all.nodes);
+  check_handovers(out, row, all.services, others);
   for (auto& service : all.services) {
     uint32_t placed = 0;
     auto is_here = false;
@@ -92,7 +121,10 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
                            || (place.status() != proto::SERVICE_READY
                                && place.status() != proto::SERVICE_UNHEALTHY
                                && !place.is_stopping());
-      if (outlives_restart(service, place))
+      // A native instance that hangs ends only with its node.
+      if (outlives_restart(service, place)
+          || (service.spec().form() == proto::NATIVE_SERVICE
+              && place.is_stopping()))
         continue;
       is_here = true;
       serves_here = serves_here || place.status() == proto::SERVICE_READY;
@@ -142,6 +174,19 @@ regeneration_facts facts_of(const proto::RegenerationRow& row,
   if (auto x = all.said.find(where); x != all.said.end())
     out.said = &x->second;
   return out;
+}
+
+void add_handed_services(proto::RegenerationRow& row,
+                         const std::vector<proto::ServiceRow>& services) {
+  for (auto& service : services)
+    for (auto& place : service.places())
+      if (service.spec().form() == proto::NATIVE_SERVICE
+          && place.node() == row.node()
+          && place.status() == proto::SERVICE_READY) {
+        auto& x = *row.add_handed_over();
+        x.set_name(service.spec().name());
+        x.set_failures(service.failures());
+      }
 }
 
 } // namespace coppice

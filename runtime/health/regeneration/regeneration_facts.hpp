@@ -69,6 +69,13 @@ struct regeneration_facts {
   bool quorum_without_it = true;
   /// Service: see `ServiceSpec`.
   std::chrono::milliseconds stop_timeout{0};
+
+  /// Node: a native service that has left it, and is not ready elsewhere yet.
+  std::string unloaded{};
+
+  /// Node: such a service that the other nodes cannot load, and its last
+  /// failure.
+  std::string unloadable{};
 };
 
 /// Data from which the facts of all regenerations follow.
@@ -85,5 +92,9 @@ struct regeneration_view {
 /// Returns what is known about *row*; the result points into *all*.
 regeneration_facts facts_of(const proto::RegenerationRow& row,
                             const regeneration_view& all);
+
+/// Records in a new regeneration which native services its node hands over.
+void add_handed_services(proto::RegenerationRow& row,
+                         const std::vector<proto::ServiceRow>& services);
 
 } // namespace coppice

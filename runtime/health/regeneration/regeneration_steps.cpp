@@ -132,8 +132,21 @@ step without_node(const look& x) {
   return std::nullopt;
 }
 
+/// Keeps the old process until another node has loaded its native services.
+step await_handover(const look& x, int64_t now_ms) {
+  if (!x.facts.unloadable.empty())
+    return x.end(proto::ROLLED_BACK,
+                 "no other node can load service " + x.facts.unloadable);
+  if (now_ms >= x.row.drain_deadline_ms() && x.lasts(x.limits.restore))
+    return x.end(proto::ROLLED_BACK, "no other node has loaded service "
+                                       + x.facts.unloaded + " in time");
+  return std::nullopt;
+}
+
 /// Handles the phases in which the old process still runs.
 step before_restart(const look& x, int64_t now_ms) {
+  if (x.row.phase() == proto::DRAIN && !x.facts.unloaded.empty())
+    return await_handover(x, now_ms);
   if (x.row.phase() == proto::DRAIN && x.row.cause() != proto::LIMIT
       && !x.facts.stranded.empty() && !x.facts.overlaps
       && x.lasts(x.limits.move))
