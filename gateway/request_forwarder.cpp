@@ -170,6 +170,7 @@ request_forwarder_impl::behavior_type request_forwarder(
   if (state.options.probe)
     state.on_probe();
   state.ask();
+  self->tell = [self] { return inspect_state(self->state); };
   return {
     [self](const node_news& x) { self->state.on_news(x); },
     [self](atom::dial) { self->state.on_probe(); },

@@ -118,4 +118,7 @@ request_forwarder_impl::behavior_type request_forwarder(
   observed_pointer<request_forwarder_impl, request_forwarder_state> self,
   request_forwarder_options options);
 
+/// Describes the state for `coppice inspect`.
+std::string inspect_state(const request_forwarder_state& x);
+
 } // namespace coppice

@@ -445,12 +445,7 @@ state_replicator_impl::behavior_type state_replicator(
     self->quit(std::move(x.reason));
   });
 
-  self->tell = [self] {
-    auto& x = *self->state.member;
-    return "the log is committed up to " + std::to_string(x.commit_index())
-           + " in term " + std::to_string(x.term())
-           + (x.ready_to_lead() ? "; it leads" : "");
-  };
+  self->tell = [self] { return inspect_state(self->state); };
   return {
     [self](proto::Command& x) { return self->state.on_command(x); },
     [self](atom::barrier) { return self->state.on_barrier(); },

@@ -494,6 +494,9 @@ state_replicator_impl::behavior_type state_replicator(
   state_replicator_options options, std::shared_ptr<log_store> log,
   std::shared_ptr<tables> store);
 
+/// Describes the state for `coppice inspect`.
+std::string inspect_state(const state_replicator_state& x);
+
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::copied_tables)

@@ -425,6 +425,7 @@ information_centre_impl::behavior_type information_centre(
   }
   self->set_down_handler(
     [self](const caf::down_msg& x) { self->state.on_down(x); });
+  self->tell = [self] { return inspect_state(self->state); };
   return {
     [self](const proto::KeepAlive& x) { return self->state.on_keep_alive(x); },
     [self](proto::NodeQuery& x) { self->state.on_query(x); },

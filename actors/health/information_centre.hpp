@@ -326,6 +326,9 @@ information_centre_impl::behavior_type information_centre(
   information_centre_options options, std::shared_ptr<const tables> store,
   state_replicator_actor replicator);
 
+/// Describes the state for `coppice inspect`.
+std::string inspect_state(const information_centre_state& x);
+
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::node_probe)

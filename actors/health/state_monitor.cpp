@@ -448,6 +448,7 @@ state_monitor(observed_pointer<state_monitor_impl, state_monitor_state> self,
   self->set_down_handler(
     [self](const caf::down_msg& x) { self->state.on_down(x); });
   self->set_exit_handler([self](caf::exit_msg& x) { self->state.on_exit(x); });
+  self->tell = [self] { return inspect_state(self->state); };
   return {
     [self](const proto::NodeChangesPart& x) { self->state.on_part(x); },
     [self](const node_listener& x) { self->state.on_listener(x); },

@@ -281,6 +281,9 @@ actor_maker restore_view(caf::actor_system& sys,
                          const std::filesystem::path& dir,
                          state_monitor_options& out);
 
+/// Describes the state for `coppice inspect`.
+std::string inspect_state(const state_monitor_state& x);
+
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::node_place)

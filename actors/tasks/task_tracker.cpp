@@ -264,7 +264,7 @@ void task_tracker_state::on_nodes(const node_news& x) {
 
       auto card = decode_card(row.card);
       // Its next start says who pays for the crash, or else the leases expire.
-      if (card.has_user_code() && row.state == node_state::down)
+      if (card.has_user_code())
         continue;
       for (auto& key : book.held_by(row.start))
         if (!is_exclusive(view, key.task)
@@ -375,8 +375,7 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
     return task_tracker_impl::behavior_type::make_empty_behavior();
   }
   self->set_down_handler([self](caf::down_msg& x) { self->state.on_down(x); });
-  self->tell
-    = [self] { return std::to_string(self->state.book.size()) + " leases"; };
+  self->tell = [self] { return inspect_state(self->state); };
   return {
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](proto::Report& x) { return self->state.on_report(x); },

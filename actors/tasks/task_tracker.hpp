@@ -448,4 +448,7 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
              task_tracker_options options, std::shared_ptr<const tables> store,
              state_replicator_actor replicator);
 
+/// Describes the state for `coppice inspect`.
+std::string inspect_state(const task_tracker_state& x);
+
 } // namespace coppice
