@@ -6,11 +6,7 @@
 #include <caf/actor_control_block.hpp>
 #include <caf/atom.hpp>
 
-#include <cxxabi.h>
-
 #include <algorithm>
-#include <cstdlib>
-#include <typeindex>
 #include <typeinfo>
 #include <utility>
 
@@ -30,113 +26,14 @@ int64_t to_ticks(activity_board::clock::time_point x) {
   return x.time_since_epoch().count();
 }
 
-/// Returns the name of a C++ type without its namespaces.
-std::string type_name(const std::type_info& x) {
-  auto status = 0;
-  std::unique_ptr<char, decltype(&std::free)> text{
-    abi::__cxa_demangle(x.name(), nullptr, nullptr, &status), &std::free};
-  std::string name{status == 0 ? text.get() : x.name()};
-  auto end = name.find('<');
-  auto begin = name.rfind("::", end);
-  begin = begin == std::string::npos ? 0 : begin + 2;
-  return name.substr(begin, end == std::string::npos ? end : end - begin);
-}
-
-/// Returns a key that is equal for messages with the same `short_name`.
-std::pair<std::type_index, int> kind_of(const caf::type_erased_tuple& x) {
-  auto type = x.type(0);
-  if (x.match_element<caf::atom_value>(0))
-    return {typeid(caf::atom_value), static_cast<int>(static_cast<uint64_t>(
-                                       x.get_as<caf::atom_value>(0)))};
-  if (!type.second)
-    return {typeid(void), type.first};
-  if (x.match_element<proto::Request>(0))
-    return {*type.second, x.get_as<proto::Request>(0).kind_case()};
-  if (x.match_element<proto::Reply>(0))
-    return {*type.second, x.get_as<proto::Reply>(0).kind_case()};
-  return {*type.second, 0};
-}
-
-/// Returns the name of the field that is set in the first oneof of *x*.
-std::string kind_name(const google::protobuf::Message& x) {
-  auto* which = x.GetReflection()->GetOneofFieldDescriptor(
-    x, x.GetDescriptor()->oneof_decl(0));
-  return which ? which->name() : "nothing";
-}
-
-std::string short_name(const caf::type_erased_tuple& x) {
-  if (x.match_element<caf::atom_value>(0))
-    return caf::to_string(x.get_as<caf::atom_value>(0));
-  if (x.match_element<proto::Request>(0))
-    return kind_name(x.get_as<proto::Request>(0));
-  if (x.match_element<proto::Reply>(0)) {
-    auto& reply = x.get_as<proto::Reply>(0);
-    return reply.has_error() ? "refusal" : kind_name(reply) + " reply";
-  }
-  auto type = x.type(0);
-  return type.second ? type_name(*type.second)
-                     : caf::numbered_type_names[type.first - 1];
-}
-
-/// Returns the name of the kind of *x*: one string per kind, never removed.
-const std::string* lasting_name(const caf::type_erased_tuple& x) {
-  static const std::string nothing = "nothing";
-  if (x.empty())
-    return &nothing;
-  struct hash {
-    size_t operator()(const std::pair<std::type_index, int>& y) const {
-      return y.first.hash_code() * 31 + static_cast<size_t>(y.second);
-    }
-  };
-  using names
-    = std::unordered_map<std::pair<std::type_index, int>, std::string, hash>;
-  static std::mutex mutex;
-  // Actors may outlive static variables.
-  static auto& known = *new names;
-  auto kind = kind_of(x);
-  std::lock_guard guard{mutex};
-  auto i = known.find(kind);
-  if (i == known.end())
-    i = known.emplace(kind, short_name(x)).first;
-  return &i->second;
-}
-
-/// Returns length and name of the longest list in *x*, as text; empty if it has
-/// none.
-std::string longest_list(const google::protobuf::Message& x) {
-  auto* reflection = x.GetReflection();
-  std::vector<const google::protobuf::FieldDescriptor*> fields;
-  reflection->ListFields(x, &fields);
-  auto most = 0;
-  std::string name;
-  for (auto* field : fields)
-    if (field->is_repeated() && reflection->FieldSize(x, field) > most) {
-      most = reflection->FieldSize(x, field);
-      name = field->name();
-    }
-  return name.empty() ? "" : std::to_string(most) + " " + name;
-}
-
-std::string longest_list_of_kind(const google::protobuf::Message& x) {
-  auto* reflection = x.GetReflection();
-  auto* which
-    = reflection->GetOneofFieldDescriptor(x, x.GetDescriptor()->oneof_decl(0));
-  return which && which->message_type()
-           ? longest_list(reflection->GetMessage(x, which))
-           : "";
-}
-
 } // namespace
 
-std::string describe_message(const caf::type_erased_tuple& x) {
-  if (x.empty())
-    return "nothing";
-  auto has = x.match_element<proto::Request>(0)
-               ? longest_list_of_kind(x.get_as<proto::Request>(0))
-             : x.match_element<proto::Reply>(0)
-               ? longest_list_of_kind(x.get_as<proto::Reply>(0))
-               : std::string{};
-  return short_name(x) + (has.empty() ? "" : ", " + has);
+void activity::begin(const caf::type_erased_tuple& x) {
+  timespec time{};
+  ::clock_gettime(CLOCK_MONOTONIC_COARSE, &time);
+  handled.store(handled.load(relaxed) + 1, relaxed);
+  type.store(x.empty() ? nullptr : x.type(0).second, relaxed);
+  since_ns.store(time.tv_sec * std::nano::den + time.tv_nsec, relaxed);
 }
 
 activity_board& activities() {
@@ -167,26 +64,43 @@ activity_board::begin(activity& who, const caf::actor_control_block& self,
     watched_.store(false, relaxed); // The watcher is gone.
   who.since_ns.store(to_ticks(out.begun), relaxed);
   who.now.store(lasting_name(x.content()), std::memory_order_release);
-  auto traced = traced_.load(relaxed);
-  if (traced == 0)
-    return out;
-  if (to_ticks(out.begun) > traced_until_.load(relaxed)) {
-    traced_.store(0, relaxed);
-    return out;
-  }
-  auto is_from_here = x.sender && x.sender->node() == self.node();
-  auto is_sent = self.id() != traced;
-  if (is_sent && !(is_from_here && x.sender->id() == traced))
-    return out;
-  auto& note = out.traced.emplace();
-  note.set_text(describe_message(x.content()));
-  note.set_sent(is_sent);
-  note.set_to(who.name.load(relaxed));
-  if (is_from_here) {
-    std::lock_guard guard{mutex_};
-    note.set_from(name_of(x.sender->id()));
-  }
+  if (to_ticks(out.begun) <= traced_until_.load(relaxed))
+    out.traced = trace_of(self, x);
+  if (out.traced)
+    out.traced->set_to(who.name.load(relaxed));
   return out;
+}
+
+std::optional<proto::TracedMessage>
+activity_board::trace_of(const caf::actor_control_block& self,
+                         const caf::mailbox_element& x) const {
+  std::unique_lock guard{mutex_};
+  auto wanted = filter_;
+  guard.unlock();
+  auto& content = x.content();
+  auto is_local = x.sender && x.sender->node() == self.node();
+  auto is_sent = wanted.actor != 0 && self.id() != wanted.actor;
+  auto is_tick = (!x.sender || x.sender.get() == &self) && !content.empty()
+                 && content.match_element<caf::atom_value>(0);
+  if ((is_sent && !(is_local && x.sender->id() == wanted.actor))
+      || (is_tick && wanted.without_ticks)
+      || (wanted.task && !mentions(content, *wanted.task)))
+    return std::nullopt;
+  proto::TracedMessage out;
+  out.set_text(describe_message(content));
+  out.set_sent(is_sent);
+  if (x.sender)
+    out.set_from(name_of(*x.sender, is_local));
+  return out;
+}
+
+void activity_board::name_peer(const caf::node_id& process, std::string name) {
+  // Each start of a node is another process.
+  constexpr size_t max_peers = 50'000;
+  const std::lock_guard guard{mutex_};
+  if (peers_.size() >= max_peers)
+    peers_.erase(peers_.begin());
+  peers_[process] = std::move(name);
 }
 
 void activity_board::end(activity& who, visit x, uint64_t waiting) {
@@ -222,8 +136,14 @@ activity_ptr activity_board::find(caf::actor_id who) const {
   return i == all_.end() ? nullptr : i->second;
 }
 
-std::string activity_board::name_of(caf::actor_id who) const {
-  auto i = all_.find(who);
+std::string activity_board::name_of(const caf::actor_control_block& sender,
+                                    bool is_local) const {
+  const std::lock_guard guard{mutex_};
+  if (!is_local) {
+    auto peer = peers_.find(sender.node());
+    return peer == peers_.end() ? "a client" : peer->second;
+  }
+  auto i = all_.find(sender.id());
   return i == all_.end() ? "" : i->second->name.load(relaxed);
 }
 
@@ -236,25 +156,28 @@ void activity_board::describe(caf::actor_id who, proto::TreePart& x) const {
   x.set_at_us(to_us(now));
   x.set_handled(known->handled.load(relaxed));
   x.set_busy_us(to_us(known->busy_ns.load(relaxed)));
-  if (!is_watched())
+  if (is_watched())
+    x.set_mailbox(known->waiting.load(relaxed));
+  auto since = known->since_ns.load(relaxed);
+  if (since == 0)
     return;
-  x.set_mailbox(known->waiting.load(relaxed));
-  if (auto* what = known->now.load(std::memory_order_acquire)) {
-    x.set_now(*what);
-    x.set_now_us(
-      to_us(std::max<int64_t>(0, now - known->since_ns.load(relaxed))));
-  }
+  auto* kind = known->now.load(std::memory_order_acquire);
+  auto* type = known->type.load(relaxed);
+  x.set_now(kind != nullptr   ? *kind
+            : type != nullptr ? type_name(*type)
+                              : "a message");
+  x.set_now_us(to_us(std::max<int64_t>(0, now - since)));
 }
 
-std::vector<proto::TracedMessage> activity_board::trace(caf::actor_id who,
-                                                        uint64_t after) {
+std::vector<proto::TracedMessage>
+activity_board::trace(const trace_filter& wanted, uint64_t after) {
   watch();
   std::lock_guard guard{mutex_};
   auto now = clock::now();
   auto is_over
     = to_ticks(now) > traced_until_.exchange(to_ticks(now + look_time));
   // Drop what an abandoned trace of another client has left behind.
-  if (traced_.exchange(who, relaxed) != who || is_over)
+  if (std::exchange(filter_, wanted) != wanted || is_over)
     messages_.clear();
   std::erase_if(messages_, [&](auto& x) { return x.number() <= after; });
   return {messages_.begin(), messages_.end()};

@@ -33,18 +33,10 @@ public:
   using Base::consume;
 
   caf::invoke_message_result consume(caf::mailbox_element& x) override {
-    auto& handled = activity_->handled;
-    handled.store(handled.load(std::memory_order_relaxed) + 1,
-                  std::memory_order_relaxed);
-    auto& board = activities();
-    if (!board.is_watched())
-      return Base::consume(x);
-    if (answers(x))
-      return caf::invoke_message_result::consumed;
-    activity_->name.store(this->name(), std::memory_order_relaxed);
-    auto visit = board.begin(*activity_, *this->ctrl(), x);
-    auto result = Base::consume(x);
-    board.end(*activity_, std::move(visit), this->mailbox().size());
+    activity_->begin(x.content());
+    auto result
+      = activities().is_watched() ? consume_watched(x) : Base::consume(x);
+    activity_->end();
     return result;
   }
 
@@ -55,6 +47,16 @@ public:
   std::function<std::string()> stake;
 
 private:
+  caf::invoke_message_result consume_watched(caf::mailbox_element& x) {
+    if (answers(x))
+      return caf::invoke_message_result::consumed;
+    activity_->name.store(this->name(), std::memory_order_relaxed);
+    auto visit = activities().begin(*activity_, *this->ctrl(), x);
+    auto result = Base::consume(x);
+    activities().end(*activity_, std::move(visit), this->mailbox().size());
+    return result;
+  }
+
   /// Answers *x* before the behaviour sees it, if it asks for the status.
   bool answers(const caf::mailbox_element& x) {
     auto& content = x.content();

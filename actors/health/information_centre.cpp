@@ -155,6 +155,7 @@ bool information_centre_state::lives_elsewhere(
 void information_centre_state::subscribe(const worker_key& start,
                                          const state_monitor_actor& who) {
   twins.erase(start.node);
+  activities().name_peer(who.node(), "node " + start.node);
   auto& x = subscribers[start.node];
   if (x.handle && x.handle != who) {
     self->demonitor(x.handle.address());

@@ -338,6 +338,7 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
       self->demonitor(to.directory.address());
     disconnect(to);
     to.directory = from;
+    activities().name_peer(from.node(), "node " + x.node());
     self->monitor(to.directory);
   }
   to.hello = x;

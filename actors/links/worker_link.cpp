@@ -61,8 +61,9 @@ worker_link_state::line& worker_link_state::dialling(const host_port& address) {
     ->request(x.middleman, caf::duration{options.patience + dial_slack},
               caf::connect_atom::value, address.host, address.port)
     .then(
-      [this, address](const caf::node_id&, caf::strong_actor_ptr& peer,
+      [this, address](const caf::node_id& process, caf::strong_actor_ptr& peer,
                       const std::set<std::string>& interface) {
+        activities().name_peer(process, "manager " + to_string(address));
         auto wanted = self->system().message_types<directory_actor>();
         if (peer && self->system().assignable(interface, wanted))
           return settle(address, caf::actor_cast<directory_actor>(peer));

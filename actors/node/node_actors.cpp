@@ -437,7 +437,7 @@ private:
     options.files = files_;
     options.rights = rights();
     host_ = sys_.spawn(service_host, std::move(options));
-    tree_.hang("service_host", host_);
+    tree_.hang("service_host", host_, true);
   }
 
   /// Starts the pluggable parts of the node. Returns an exit code if one fails.

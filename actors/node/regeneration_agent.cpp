@@ -21,7 +21,8 @@ double slowest_ms(const proto::TreePart& x, double patience_ms) {
                ? patience_ms
                : static_cast<double>(x.answer_us()) / 1'000;
   for (auto& part : x.parts())
-    out = std::max(out, slowest_ms(part, patience_ms));
+    if (part.work().empty()) // Users' code may take its time.
+      out = std::max(out, slowest_ms(part, patience_ms));
   return out;
 }
 

@@ -393,6 +393,14 @@ native_run_actor::behavior_type
 native_run(observed_pointer<native_run_actor, native_run_state> self,
            native_run_options options) {
   self->state.init(std::move(options));
+  self->tell = [&x = self->state] {
+    return fmt::format(
+      "{} requests handled, {} wait for the journal\nthe journal ends with "
+      "item {}; its snapshot has {} bytes, and the events after it {}\n{}",
+      x.options.progress->handled.load(), x.tickets.size(), x.head.last(),
+      x.head.snapshot_bytes(), x.head.event_bytes(),
+      clean_utf8(x.warning, max_report_bytes));
+  };
   return {
     [self](leave_service) { self->state.on_leave(); },
     [self](const end_service& x) {

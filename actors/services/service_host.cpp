@@ -9,6 +9,7 @@
 #include "actors/services/process_run.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/share/holdings.hpp"
@@ -189,6 +190,7 @@ void service_host_state::start(const proto::ServiceRow& row,
 void service_host_state::run(instance_start x, const kept_instance* kept) {
   auto& y = all[{x.who, x.epoch}];
   y.room = x.room;
+  y.since_ms = wall_clock_ms();
   y.is_adoptable = x.is_adoptable;
   y.is_daemon = x.spec.without_port();
   y.state.is_spared = !x.spec.exclusive() && (y.is_daemon || kept != nullptr);
@@ -434,6 +436,7 @@ service_host(observed_pointer<service_host_impl, service_host_state> self,
     [self](const instance_news& x) { self->state.on_news(x); },
     [self](const leave_over& x) { self->state.on_leave_over(x); },
     [self](node_stops) { self->state.on_node_stops(); },
+    [self](const proto::Request& x) { return self->state.on_tree_request(x); },
     [self](caf::get_atom, uint64_t after) {
       if (after == self->state.last_question)
         self->state.poll();

@@ -54,17 +54,18 @@ struct node_stops {};
 using service_host_actor = caf::typed_actor<caf::reacts_to<listener_address>>;
 
 /// SERVICE_HOST with its messages to itself.
-using service_host_impl
-  = service_host_actor::extend<caf::reacts_to<instance_news>,
-                               caf::reacts_to<leave_over>,
-                               caf::reacts_to<node_stops>,
-                               // Polls the cluster, unless it was asked again
-                               // since the question with this number.
-                               caf::reacts_to<caf::get_atom, uint64_t>,
-                               // Checks for expired leases.
-                               caf::reacts_to<caf::tick_atom>,
-                               // The time to leave has passed.
-                               caf::reacts_to<caf::put_atom>>;
+using service_host_impl = service_host_actor::extend<
+  caf::reacts_to<instance_news>, caf::reacts_to<leave_over>,
+  caf::reacts_to<node_stops>,
+  // Polls the cluster, unless it was asked again
+  // since the question with this number.
+  caf::reacts_to<caf::get_atom, uint64_t>,
+  // Checks for expired leases.
+  caf::reacts_to<caf::tick_atom>,
+  // The time to leave has passed.
+  caf::reacts_to<caf::put_atom>,
+  // Answers for its instances in the tree.
+  caf::replies_to<proto::Request>::with<proto::Reply>>;
 
 /// Start options of SERVICE_HOST.
 struct service_host_options {
@@ -152,6 +153,9 @@ struct service_host_state {
     instance_actor run;
 
     native_watch native;
+
+    /// When it started, Unix time in milliseconds.
+    int64_t since_ms = 0;
     bool is_adoptable = false;
     bool is_daemon = false;
     /// Kept until its successor is known, so that no task gets in between.
@@ -179,6 +183,9 @@ struct service_host_state {
   void on_down(const caf::down_msg& x);
 
   void on_node_stops();
+
+  /// See service_host_tree.cpp.
+  caf::result<proto::Reply> on_tree_request(const proto::Request& x);
 
   void on_exit(const caf::exit_msg& x);
 

@@ -28,6 +28,43 @@ constexpr auto kill_pause = std::chrono::milliseconds{100};
 /// Upper limit for a temporary log level: nobody reads such a log for longer.
 constexpr uint64_t longest_log_ms = 24 * uint64_t{3'600'000};
 
+proto::Reply for_attempt(const known_part& part, const proto::PartRequest& x) {
+  auto& id = part.row.name();
+  if (!x.has_inspect())
+    return refusal(ec::invalid_argument,
+                   in_quotes(id)
+                     + " is a task, not an actor; use 'coppice cancel', "
+                       "'coppice regenerate' or 'coppice trace --task'");
+  auto reply = said_of_part(part.row.work());
+  reply.mutable_part()->add_lines(part.details);
+  return reply;
+}
+
+/// @param who 0 for all parts.
+proto::Reply trace_reply(caf::actor_id who, const proto::TracePart& x) {
+  trace_filter filter{who, std::nullopt, x.without_ticks()};
+  if (!x.task().empty()) {
+    auto task = parse_task_id(x.task());
+    if (!task)
+      return refusal(task.error());
+    filter.task = task.value();
+  }
+  proto::Reply reply;
+  reply.mutable_part()->set_filters(true);
+  for (auto& y : activities().trace(filter, x.after()))
+    *reply.mutable_part()->add_messages() = std::move(y);
+  return reply;
+}
+
+std::string describe_silence_of(const known_part& part) {
+  proto::TreePart row;
+  activities().describe(part.handle->id(), row);
+  if (row.now().empty())
+    return " does not answer: it is busy, or waits for a thread";
+  return " does not answer: it has been busy with " + row.now() + " for "
+         + format_duration(std::chrono::seconds{row.now_us() / 1'000'000});
+}
+
 proto::Reply no_such_part(const std::string& part,
                           const std::vector<known_part>& all) {
   std::string names;
@@ -70,6 +107,8 @@ caf::result<proto::Reply> part_desk_state::on_request(proto::Request& x) {
                         [&](auto& y) { return y.row.name() == first; });
   if (i == parts.end()) {
     finish(no_such_part(first, parts));
+  } else if (!i->details.empty() && wanted.path_size() == 1) {
+    finish(for_attempt(*i, wanted));
   } else if (!i->handle) {
     finish(refusal(ec::not_found, in_quotes(first) + " is not running"));
   } else if (wanted.path_size() == 1) {
@@ -84,6 +123,8 @@ caf::result<proto::Reply> part_desk_state::on_request(proto::Request& x) {
 }
 
 proto::Reply part_desk_state::for_node(const proto::PartRequest& x) {
+  if (!x.trace().task().empty())
+    return trace_reply(0, x.trace());
   if (!x.has_log_level())
     return refusal(
       ec::invalid_argument,
@@ -108,14 +149,13 @@ void part_desk_state::for_part(const known_part& part, proto::PartRequest& x) {
       return kill(part, x.kill().force());
     case proto::PartRequest::kSend:
       return pass_on(part, std::move(*x.mutable_send()), true);
-    case proto::PartRequest::kTrace: {
-      proto::Reply reply;
-      for (auto& y : activities().trace(part.handle->id(), x.trace().after()))
-        *reply.mutable_part()->add_messages() = std::move(y);
-      reply.mutable_part();
-      return finish(std::move(reply));
-    }
+    case proto::PartRequest::kTrace:
+      return finish(trace_reply(part.handle->id(), x.trace()));
     case proto::PartRequest::kRestart:
+      if (!part.row.work().empty())
+        return finish(refusal(ec::invalid_argument,
+                              "use 'coppice service restart' or 'coppice "
+                              "regenerate' to restart a service"));
       return finish(cannot_replace(part.row.name()));
     default:
       return finish(refusal(ec::protocol_violation,
@@ -137,18 +177,21 @@ void part_desk_state::inspect(const known_part& part) {
           + std::to_string(row.restarts()) + " restarts, mailbox "
           + std::to_string(row.mailbox()) + ", " + std::to_string(row.handled())
           + " messages handled");
+        if (!row.work().empty())
+          reply.mutable_part()->add_lines(row.work());
+        if (!row.last_end().empty())
+          reply.mutable_part()->add_lines("last failure: " + row.last_end());
         std::istringstream lines{said};
         for (std::string line; std::getline(lines, line);)
           reply.mutable_part()->add_lines(line);
         finish(std::move(reply));
       },
       [this, part](const caf::error& why) {
-        finish(refusal(
-          ec::deadline_exceeded,
-          in_quotes(part.row.name())
-            + (why == caf::sec::request_timeout
-                 ? " does not answer: it is busy with one message, or stuck"
-                 : " cannot be inspected")));
+        finish(
+          refusal(ec::deadline_exceeded, in_quotes(part.row.name())
+                                           + (why == caf::sec::request_timeout
+                                                ? describe_silence_of(part)
+                                                : " cannot be inspected")));
       });
 }
 

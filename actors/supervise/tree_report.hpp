@@ -27,6 +27,9 @@ struct known_part {
   bool has_parts = false;
   /// Whether it is replaced if it ends; otherwise its node must restart.
   bool replaceable = false;
+
+  /// For work that has no actor: what `inspect` shows besides `row.work`.
+  std::string details{};
 };
 
 /// Describes a running part.

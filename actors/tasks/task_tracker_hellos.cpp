@@ -114,6 +114,8 @@ task_tracker_state::welcome(open_hello& x,
   auto& hello = x.steps.hello();
   sessions.open(hello, wall_clock_ms());
   self->monitor(workers[who.node] = x.from);
+  if (x.from)
+    activities().name_peer(x.from.node(), "node " + who.node);
   book.heard(who, now);
   unconfirmed.confirm(x.steps.held());
   proto::Welcome out;

@@ -199,6 +199,7 @@ executor(observed_pointer<executor_impl, executor_state> self,
       st->handle([&] { st->runner->on_stop_orders(st->step, x); });
     },
     [st](const proto::LogRequest& x) { return st->on_log_request(x); },
+    [st](const proto::Request& x) { return st->on_tree_request(x); },
     [st](run_event& x) { st->handle([&] { st->on_run_event(std::move(x)); }); },
     [st](const pause_over& x) { st->handle([&] { st->on_pause_over(x); }); },
     [st](atom::slots) { st->handle([&] { st->runner->on_slots(st->step); }); },

@@ -40,7 +40,9 @@ using executor_impl = worker_actor::extend<
   // Slots of the pool were taken or given back.
   caf::reacts_to<atom::slots>, caf::reacts_to<pause_over>,
   caf::reacts_to<caf::tick_atom>, caf::reacts_to<caf::flush_atom>,
-  caf::reacts_to<caf::connect_atom, uint64_t>>;
+  caf::reacts_to<caf::connect_atom, uint64_t>,
+  // Answers for its attempts in the supervision tree.
+  caf::replies_to<proto::Request>::with<proto::Reply>>;
 
 /// The EXECUTOR, as other actors of its process see it.
 using executor_actor = worker_actor::extend<caf::reacts_to<atom::slots>>;
@@ -74,6 +76,9 @@ struct executor_state {
   void init(executor_options xs);
 
   caf::result<proto::Reply> on_log_request(const proto::LogRequest& x);
+
+  /// See executor_tree.cpp.
+  caf::result<proto::Reply> on_tree_request(const proto::Request& x);
 
   void on_tick();
 

@@ -65,6 +65,7 @@ supervised_child worker_node_state::make_executor(uint32_t shard) {
   auto lost_exclusive = std::make_shared<std::atomic<bool>>(false);
   own.on_lost_exclusive = [lost_exclusive] { *lost_exclusive = true; };
   supervised_child result;
+  result.has_parts = true;
   result.spec.name = "executor-" + std::to_string(shard);
   result.spec.shutdown = longest_stop(own) + stop_reserve;
   result.start

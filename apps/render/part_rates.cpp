@@ -37,6 +37,12 @@ proto::PartRate rate_of(const proto::TreePart* before, const proto::TreePart& x,
   out.set_waits_ms(static_cast<double>(x.answer_us()) / 1'000);
   out.set_now(x.now());
   out.set_now_ms(static_cast<double>(x.now_us()) / 1'000);
+  // A stuck handler adds to the counters only when it returns.
+  if (before != nullptr && x.at_us() > before->at_us()
+      && x.now_us() >= x.at_us() - before->at_us()) {
+    out.set_busy(100);
+    return out;
+  }
   // The counters of a restarted part begin at zero.
   if (before == nullptr || x.at_us() <= before->at_us()
       || x.handled() < before->handled())
@@ -56,6 +62,8 @@ void add_parts(std::vector<proto::PartRate>& out, const proto::TreePart* before,
                const proto::TreePart& after, const std::string& above,
                int depth) {
   for (auto& x : after.parts()) {
+    if (depth > 1 && !x.work().empty() && x.at_us() == 0)
+      continue; // An attempt has no actor to measure.
     auto* former = find_same(before, x.name());
     auto folder = depth == 1 && !x.parts().empty() ? "/" : "";
     out.push_back(rate_of(former, x, above + x.name() + folder));
@@ -65,6 +73,8 @@ void add_parts(std::vector<proto::PartRate>& out, const proto::TreePart* before,
 }
 
 std::string render_ms(double x) {
+  if (x >= 10'000)
+    return fmt::format("{:.0f}s", x / 1'000);
   return x < 10 ? fmt::format("{:.1f}ms", x) : fmt::format("{:.0f}ms", x);
 }
 

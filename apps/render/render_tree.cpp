@@ -33,7 +33,8 @@ struct tree_renderer {
            const std::string& path) {
     rows.push_back({name, part_state(x.state()), std::to_string(x.restarts()),
                     render_wait(x),
-                    x.since_ms() > 0 ? render_age(x.since_ms(), now) : "-"});
+                    x.since_ms() > 0 ? render_age(x.since_ms(), now) : "-",
+                    printable(x.work())});
     if (!x.last_end().empty())
       notes += path + " ended last: " + printable(x.last_end()) + "\n";
   }
@@ -61,8 +62,9 @@ std::string render_tree(const proto::TreeReply& x, unix_ms now) {
   tree_renderer out{now};
   out.add(x.root(), printable(x.node()), "the node");
   out.add_parts(x.root(), "", "", 0);
-  return render_table({"PART", "STATE", "RESTARTS", "ANSWERS IN", "SINCE"},
-                      out.rows)
+  return render_table(
+           {"PART", "STATE", "RESTARTS", "ANSWERS IN", "SINCE", "WORK"},
+           out.rows)
          + out.notes;
 }
 

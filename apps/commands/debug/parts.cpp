@@ -234,7 +234,8 @@ const command kill_command_info{
   .synopsis = "[options] PART",
   .text
   = "Tests the node's recovery: the part (actor) fails, and is restarted as\n"
-    "it would be after a real fault.\n"
+    "it would be after a real fault. An executor that runs commands restarts\n"
+    "the process of its node, which adopts them.\n"
     "\n"
     "Example: coppice kill worker-1/worker/executor-0\n",
   .declare = declare_kill,

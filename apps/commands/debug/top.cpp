@@ -50,7 +50,9 @@ bool look(context& ctx, const top_order& x, proto::TreePart& out,
     return false;
   }
   out.Clear();
-  if (found->parts().empty())
+  auto has_only_work = std::ranges::none_of(
+    found->parts(), [](auto& y) { return y.work().empty(); });
+  if (found->parts().empty() || (has_only_work && !x.list))
     *out.add_parts() = *found;
   else
     out = *found;

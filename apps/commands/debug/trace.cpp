@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
 #include "apps/cli/part_path.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
@@ -34,6 +35,7 @@ struct trace_order {
   std::chrono::milliseconds time{default_time};
   int64_t messages = default_messages;
   bool json = false;
+  bool ticks = false;
 };
 
 void declare_trace(po::options_description& x) {
@@ -41,27 +43,32 @@ void declare_trace(po::options_description& x) {
                   "how long to trace, at most 60s (default 5s)")(
     "messages", text_value("N"),
     "number of messages to trace, at most 10000 (default 100)")(
+    "task", text_value("ID"), "show only messages about this task")(
+    "ticks", "also show the timers of the part")(
     "json", "print one JSON object per line");
 }
 
 /// Renders a message; an arrow marks those that the part sent.
-std::string render_message(const proto::TracedMessage& x) {
+/// @param names_receiver Whether all parts of the node are traced.
+std::string render_message(const proto::TracedMessage& x, bool names_receiver) {
   auto who = x.sent()           ? "-> " + x.to()
-             : x.from().empty() ? "(elsewhere)"
+             : x.from().empty() ? "(unnamed)"
                                 : x.from();
   auto took = fmt::format("{:.1f}ms", static_cast<double>(x.took_us()) / 1'000);
   auto time = render_time(x.at_ms());
   auto ms = fmt::format(".{:03}", x.at_ms() % 1'000);
   return time.substr(time.find(' ') + 1, 8) + ms + "  "
          + pad(printable(who), 22) + "  " + pad(took, 8) + "  "
-         + printable(x.text());
+         + printable(x.text() + (names_receiver ? " -> " + x.to() : ""));
 }
 
-exit_code trace(context& ctx, const trace_order& x) {
+exit_code trace(context& ctx, const trace_order& x, const std::string& task) {
   proto::Request request;
   auto& wanted = *request.mutable_part();
   wanted.set_node(x.part.node);
   wanted.mutable_path()->Add(x.part.parts.begin(), x.part.parts.end());
+  wanted.mutable_trace()->set_task(task);
+  wanted.mutable_trace()->set_without_ticks(!x.ticks);
   auto end = clock::now() + x.time;
   int64_t seen = 0;
   auto has_heading = x.json;
@@ -72,13 +79,19 @@ exit_code trace(context& ctx, const trace_order& x) {
     auto code = exit_code::success;
     if (!ctx.ask(request, reply, code))
       return code;
+    if (!task.empty() && !reply.part().filters()) {
+      ctx.complain("node " + reply.part().node()
+                   + " runs a version that does not know --task");
+      return exit_code::refused;
+    }
     if (!std::exchange(has_heading, true))
       ctx.out << pad("TIME", 12) << "  " << pad("FROM", 22) << "  "
               << pad("TOOK", 8) << "  MESSAGE\n";
     for (auto& message : reply.part().messages()) {
       after = message.number();
       if (seen++ < x.messages)
-        ctx.out << (x.json ? to_json(message) : render_message(message))
+        ctx.out << (x.json ? to_json(message)
+                           : render_message(message, x.part.parts.empty()))
                 << "\n";
     }
     ctx.out.flush();
@@ -97,7 +110,8 @@ result<action> prepare_trace(const arguments& args) {
     return okay.error();
   trace_order x;
   x.part = resolve(args.words.front());
-  if (x.part.parts.empty())
+  auto task = args.text("task");
+  if (x.part.parts.empty() && task.empty())
     return usage_error(quote(args.words.front()) + " is a node, not a part");
   auto time = args.duration("for", std::chrono::milliseconds{100},
                             std::chrono::seconds{60});
@@ -109,7 +123,10 @@ result<action> prepare_trace(const arguments& args) {
     return n.error();
   x.messages = n.value();
   x.json = args.has("json");
-  return action{[x](context& ctx) { return trace(ctx, x); }};
+  x.ticks = args.has("ticks");
+  return with_tasks({task}, [x](context& ctx, const auto& ids) {
+    return trace(ctx, x, ids.front());
+  });
 }
 
 } // namespace
@@ -122,8 +139,10 @@ const command trace_command_info{
   = "Shows the messages that a part (actor) receives, their senders, and how\n"
     "long each took to handle. An arrow marks messages that the part sends to\n"
     "other parts of its node. Only types and sizes are shown, never contents.\n"
+    "With --task, PART may be a whole node.\n"
     "\n"
-    "Example: coppice trace worker-1/directory --for 10s\n",
+    "Example: coppice trace worker-1/directory --for 10s\n"
+    "         coppice trace --task 1.1.42 manager-1\n",
   .declare = declare_trace,
   .prepare = prepare_trace,
 };
