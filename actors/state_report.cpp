@@ -19,8 +19,8 @@ void state_report::line(std::string_view text) {
 
 void state_report::nodes(std::vector<node_entry> rows) {
   std::erase_if(rows, [](auto& x) { return x.state == node_state::forgotten; });
-  std::ranges::stable_partition(
-    rows, [](auto& x) { return x.state != node_state::healthy; });
+  std::stable_partition(rows.begin(), rows.end(),
+                        [](auto& x) { return x.state != node_state::healthy; });
   list("nodes", rows, [](const node_entry& x) {
     return fmt::format("{}: {}, incarnation {}{}{}", x.start.node,
                        to_string(x.state), x.start.incarnation,

@@ -5,7 +5,7 @@
 
 #include "actors/supervise/part_desk.hpp"
 #include "actors/worker/executor.hpp"
-#include "runtime/task/resources.hpp"
+#include "runtime/service/service_settings.hpp"
 
 #include <fmt/format.h>
 

@@ -10,8 +10,8 @@
 #include "runtime/os/crash_report.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_tree.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/task/attempt_ref.hpp"
-#include "runtime/task/resources.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <caf/actor_system.hpp>
