@@ -108,12 +108,6 @@ double seconds_since(clock_type::time_point x) {
   return std::chrono::duration<double>(clock_type::now() - x).count();
 }
 
-double percentile(std::vector<double> xs, double p) {
-  std::sort(xs.begin(), xs.end());
-  auto last = static_cast<double>(xs.empty() ? 0 : xs.size() - 1);
-  return xs.empty() ? 0 : xs[static_cast<size_t>(p * last)];
-}
-
 double median(std::vector<double> xs) {
   return percentile(std::move(xs), 0.5);
 }

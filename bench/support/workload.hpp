@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/client/client.hpp"
+#include "runtime/percentile.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -19,9 +20,6 @@ namespace coppice::bench {
 using clock_type = std::chrono::steady_clock;
 
 double seconds_since(clock_type::time_point x);
-
-/// @param p From 0 to 1.
-double percentile(std::vector<double> xs, double p);
 
 double median(std::vector<double> xs);
 
