@@ -1,0 +1,136 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "runtime/dispatch/reservation_plan.hpp"
+
+#include <algorithm>
+
+namespace coppice {
+
+namespace {
+
+/// A task with this time limit may pass any reservation with an unknown start.
+constexpr std::chrono::milliseconds harmless_limit = std::chrono::minutes{1};
+
+/// Returns whether *y* waits for a task that may itself be waiting for *task*.
+bool waits_for_ancestor(const timeline& x, const planned_reservation& y,
+                        const passing_task& task) {
+  return std::ranges::any_of(task.traits.ancestors, [&](auto& id) {
+    auto i = std::ranges::find(x.attempts, id, &running_attempt::task);
+    return i != x.attempts.end() && x.end_of(*i) <= y.start;
+  });
+}
+
+bool takes_precedence(const passing_task& task, const saving& y) {
+  return task.traits.is_alert
+         || (task.product == y.product && task.priority > y.priority);
+}
+
+} // namespace
+
+std::chrono::milliseconds
+task_traits::latest_end(std::chrono::milliseconds start,
+                        std::chrono::milliseconds default_stop_timeout) const {
+  return limit == unknown_time
+           ? unknown_time
+           : start + limit + stop_timeout.value_or(default_stop_timeout);
+}
+
+std::vector<planned_reservation>
+plan_reservations(const timeline& x, std::span<const saving> line,
+                  std::chrono::milliseconds not_before) {
+  std::vector<planned_reservation> out;
+  auto cleared = x.without_fillers();
+  auto beside_bids = x.idle();
+  auto beside_all = x.idle();
+  resources needed;
+  for (auto& y : line) {
+    beside_all = free_beside_reservation(beside_all, y.size);
+    if (y.is_bid) {
+      beside_bids = beside_bids.less(y.size);
+      out.push_back({y, x.now, beside_bids});
+      continue;
+    }
+    needed += y.size;
+    auto& future = y.admits_fillers ? cleared : x;
+    auto start = std::max(future.earliest_fit(needed), not_before);
+    out.push_back({y, start,
+                   start == unknown_time ? beside_all
+                                         : future.free_at(start).less(needed)});
+  }
+  return out;
+}
+
+passage
+decide_passage(const timeline& x, std::span<const planned_reservation> plan,
+               std::chrono::milliseconds age, const passing_task& task) {
+  auto out = passage::allowed;
+  auto is_short = task.traits.limit <= std::max(age, harmless_limit);
+  // No task of the plan needs the resources before this time.
+  auto needed_at = x.now;
+  for (auto& y : plan) {
+    if (y.start != unknown_time)
+      needed_at = std::max(needed_at, y.start);
+    if (y.spare.covers(task.size))
+      continue;
+    if (y.what.is_bid)
+      return passage::denied;
+    if (task.end <= needed_at || (y.start == unknown_time && is_short)
+        || takes_precedence(task, y.what) || waits_for_ancestor(x, y, task))
+      continue;
+    if (!task.traits.can_fill_gaps || !y.what.admits_fillers
+        || y.start <= x.now)
+      return passage::denied;
+    out = passage::as_filler;
+  }
+  return out;
+}
+
+std::vector<task_id> fillers_to_preempt(const timeline& x,
+                                        std::span<const saving> line) {
+  auto attainable = x.without_fillers().idle();
+  resources needed;
+  for (auto& y : line)
+    if (y.admits_fillers && attainable.covers(needed + y.size))
+      needed += y.size;
+  // The oldest tasks stay, as far as the rest of the resources allows.
+  auto spare = attainable.less(needed);
+  auto by_age = x.attempts;
+  std::ranges::sort(by_age, {}, &running_attempt::task);
+  std::vector<task_id> out;
+  for (auto& y : by_age) {
+    if (!y.fills_gap || x.idle().covers(needed))
+      continue;
+    if (spare.covers(y.size))
+      spare = spare.less(y.size);
+    else
+      out.push_back(y.task);
+  }
+  return out;
+}
+
+reservation_site rate_site(const timeline& x, std::vector<saving> line,
+                           const saving& wanted, size_t index) {
+  auto idle = x.idle();
+  for (auto& y : line)
+    idle = free_beside_reservation(idle, y.size);
+  uint64_t shortfall = 0;
+  for (auto what : all_resources)
+    if (wanted.size[what] > 0)
+      shortfall += wanted.size.less(idle)[what] * 1'000 / wanted.size[what];
+  line.push_back(wanted);
+  return {plan_reservations(x, line).back().start,
+          wanted.size.gpus == 0 && x.capacity.gpus > 0, shortfall, line.size(),
+          index};
+}
+
+std::vector<reservation_site> choose_sites(std::vector<reservation_site> xs,
+                                           size_t count) {
+  if (xs.size() < count)
+    return {};
+  std::ranges::sort(xs);
+  xs.resize(count);
+  return xs;
+}
+
+} // namespace coppice
