@@ -3,6 +3,8 @@
 
 #include "runtime/dispatch/offer_messages.hpp"
 
+#include <algorithm>
+
 namespace coppice {
 
 void write_savings(const std::vector<saving>& xs, reservation_list& out) {
@@ -12,13 +14,22 @@ void write_savings(const std::vector<saving>& xs, reservation_list& out) {
     to.set_slots(x.size.slots);
     to.set_ram_mib(x.size.ram_mib);
     to.set_gpus(x.size.gpus);
+    to.set_product(x.product);
+    to.set_priority(x.priority);
+    to.set_admits_fillers(x.admits_fillers);
+    to.set_is_bid(x.is_bid);
   }
 }
 
 std::vector<saving> read_reservations(const reservation_list& xs) {
   std::vector<saving> out;
   for (auto& x : xs)
-    out.push_back({x.number(), {x.slots(), x.ram_mib(), x.gpus()}});
+    out.push_back({x.number(),
+                   {x.slots(), x.ram_mib(), x.gpus()},
+                   x.product(),
+                   x.priority(),
+                   x.admits_fillers(),
+                   x.is_bid()});
   return out;
 }
 
@@ -62,6 +73,43 @@ holdings read_holdings(const proto::Pull& x) {
   holdings out;
   for (auto& y : x.holdings())
     out[y.product()] = from_room(y.room());
+  return out;
+}
+
+void write_running(const running_report& x, std::chrono::milliseconds now,
+                   proto::Pull& out) {
+  auto& all = *out.mutable_running();
+  all.set_stop_timeout_ms(x.stop_timeout.count());
+  for (auto& y : x.attempts) {
+    auto& to = *all.add_items();
+    to.mutable_task()->set_product(y.task.product);
+    to.mutable_task()->set_binding(y.task.binding);
+    to.mutable_task()->set_sequence(y.task.sequence);
+    *to.mutable_size() = to_room(y.size);
+    if (y.end != unknown_time)
+      to.set_left_ms((y.end - now).count());
+    to.set_fills_gap(y.fills_gap);
+  }
+}
+
+std::optional<running_report> read_running(const proto::Pull& x,
+                                           std::chrono::milliseconds now) {
+  using std::chrono::milliseconds;
+  if (!x.has_running())
+    return std::nullopt;
+  // Wild values must not overflow a sum.
+  constexpr milliseconds max_span = std::chrono::years{100};
+  running_report out;
+  out.stop_timeout = std::clamp(milliseconds{x.running().stop_timeout_ms()},
+                                milliseconds{0}, max_span);
+  for (auto& y : x.running().items()) {
+    auto left = std::clamp(milliseconds{y.left_ms()}, -max_span, max_span);
+    out.attempts.push_back(
+      {{y.task().product(), y.task().binding(), y.task().sequence()},
+       from_room(y.size()),
+       y.has_left_ms() ? now + left : unknown_time,
+       y.fills_gap()});
+  }
   return out;
 }
 

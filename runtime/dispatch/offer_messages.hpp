@@ -6,8 +6,11 @@
 #include "proto/cluster.pb.h"
 #include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/dispatch/timeline.hpp"
 #include "runtime/share/holdings.hpp"
 
+#include <chrono>
+#include <optional>
 #include <vector>
 
 // Converts offers and reservations to and from the messages of workers.
@@ -34,5 +37,14 @@ void write_holdings(const holdings& xs, proto::Pull& out);
 
 /// Returns the resources that each product holds, according to a worker's pull.
 holdings read_holdings(const proto::Pull& x);
+
+/// Adds the running attempts to a pull. Their ends become durations from *now*,
+/// because the clocks of nodes differ.
+void write_running(const running_report& x, std::chrono::milliseconds now,
+                   proto::Pull& out);
+
+/// Returns the running attempts, if the pull has them.
+std::optional<running_report> read_running(const proto::Pull& x,
+                                           std::chrono::milliseconds now);
 
 } // namespace coppice

@@ -100,6 +100,15 @@ void slot_pool::give_back(const booking& x) {
   machine_->taken_mib -= x.size.ram_mib;
   for (auto& name : x.devices)
     machine_->taken_devices.extract(name);
+  running_version_ += running_.erase(x.listing);
+}
+
+void slot_pool::list(booking& x, const running_attempt& attempt) {
+  std::lock_guard guard{machine_->mutex};
+  if (x.listing == 0)
+    x.listing = ++running_version_;
+  if (std::exchange(running_[x.listing], attempt) != attempt)
+    ++running_version_;
 }
 
 std::optional<booking> slot_pool::set_aside(const resources& size) {
@@ -179,11 +188,24 @@ saving_news slot_pool::news_for(uint32_t shard) const {
   for (auto [pool, owner, what] : machine_->line) {
     if (pool != this || owner != shard)
       what.number = 0;
+    // The other pool belongs to another cluster, with other products.
     if (pool != this)
-      what.size.slots = 0;
+      what = {0, {0, what.size.ram_mib, what.size.gpus}};
     if (what.size != resources{})
       out.line.push_back(what);
   }
+  return out;
+}
+
+std::optional<std::vector<running_attempt>>
+slot_pool::running_since(uint64_t& version) const {
+  std::lock_guard guard{machine_->mutex};
+  if (std::exchange(version, running_version_) == running_version_)
+    return std::nullopt;
+  std::vector<running_attempt> out;
+  out.reserve(running_.size());
+  for (auto& [listing, x] : running_)
+    out.push_back(x);
   return out;
 }
 

@@ -5,10 +5,12 @@
 
 #include "runtime/dispatch/saving.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
+#include "runtime/dispatch/timeline.hpp"
 #include "runtime/share/holdings.hpp"
 
 #include <atomic>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -29,6 +31,8 @@ struct booking {
   /// Names of its GPUs.
   std::vector<std::string> devices;
   uint32_t product = 0;
+  /// Its key among the pool's running attempts; 0 if it is not listed there.
+  uint64_t listing = 0;
 };
 
 /// The slots, memory and GPUs of a worker, which several shards share. The
@@ -65,6 +69,9 @@ public:
   void occupy(const booking& x);
 
   void give_back(const booking& x);
+
+  /// Lists the attempt that has booked *x* until `give_back`, or updates it.
+  void list(booking& x, const running_attempt& attempt);
 
   /// Removes resources from the pool for a service. Tasks that are using them
   /// keep them until they end: see `is_vacated`.
@@ -104,6 +111,11 @@ public:
   /// Returns the reservations as the leader of *shard* sees them.
   saving_news news_for(uint32_t shard) const;
 
+  /// Returns the listed attempts unless the caller knows them.
+  /// @param version Of the caller's list, at first 0. It is updated.
+  std::optional<std::vector<running_attempt>>
+  running_since(uint64_t& version) const;
+
   bool has_gpus() const;
 
   /// Returns whether no task still uses the resources that were set aside as
@@ -142,6 +154,9 @@ private:
   /// Slots set aside for services.
   uint32_t aside_ = 0;
   holdings held_;
+  std::map<uint64_t, running_attempt> running_;
+  /// Grows with each change of *running_*.
+  uint64_t running_version_ = 1;
   /// Number of taken slots whose commands a restarted node could adopt.
   int64_t adoptable_ = 0;
   uint32_t users_ = 0;

@@ -65,6 +65,7 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
                 && !x.spec->exec().ends_with_node();
   x.owner = what.owner();
   x.may_regenerate = what.may_regenerate();
+  x.fills_gap = what.fills_gap();
   x.reusable_from
     = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
   x.unchanged_from = what.reusable_from();
@@ -113,6 +114,8 @@ void attempt_runner::on_tick(worker_step& step) {
   // A busy manager may have refused a chunk.
   for (auto& [key, x] : attempts_)
     transfer_chunk(step, x);
+  for (auto& [key, x] : attempts_)
+    publish_end(step, x);
   check_lease(step);
   fill_slots(step);
   return_queued(step);
@@ -146,6 +149,7 @@ void attempt_runner::fill_slots(worker_step& step) {
     x->booked = std::move(*booked);
     x->got_slot_at = step.now;
     x->enter(attempt_phase::loading);
+    publish_end(step, *x);
     step.add(worker_actions::announce_slots{});
     load_checkpoint(step, *x);
   }
@@ -259,6 +263,7 @@ void attempt_runner::adopt(worker_step& step,
     x.adoptable = true;
     restore_limit(x);
     x.may_regenerate = command.note.may_regenerate();
+    x.fills_gap = command.note.fills_gap();
     x.checkpoints.set_resumed_bytes(command.note.resumed_bytes());
     if (command.stop != proto::REASON_UNSPECIFIED)
       x.stop = attempt_stop{command.stop};
@@ -281,6 +286,7 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
   assign_ref(*out.mutable_ref(), x.key);
   out.set_resumed_bytes(x.checkpoints.resumed_bytes());
   out.set_may_regenerate(x.may_regenerate);
+  out.set_fills_gap(x.fills_gap);
   auto& spec = *out.mutable_spec();
   spec.set_kind(x.spec->kind());
   spec.set_product(x.spec->product());

@@ -215,6 +215,9 @@ public:
     return options_.pool->news_for(options_.shard);
   }
 
+  /// See `slot_pool::running_since`.
+  std::optional<running_report> running_since(uint64_t& version) const;
+
 private:
   // -- member types -----------------------------------------------------------
 
@@ -373,6 +376,9 @@ private:
   void save_limits(worker_step& step);
 
   void enforce_limits(worker_step& step);
+
+  /// Lists *x* with its latest end in the pool, for the leaders of all shards.
+  void publish_end(const worker_step& step, worker_attempt& x);
 
   // -- evictions --------------------------------------------------------------
 

@@ -4,7 +4,10 @@
 // How a worker enforces the time limits of commands.
 
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/worker/attempt_runner.hpp"
+
+#include <algorithm>
 
 namespace coppice {
 
@@ -61,6 +64,34 @@ void attempt_runner::enforce_limits(worker_step& step) {
     else if (due == action::stop)
       stop(step, x, proto::ATTEMPT_TIMEOUT);
   }
+}
+
+void attempt_runner::publish_end(const worker_step& step, worker_attempt& x) {
+  using namespace std::chrono;
+  // Floods of short tasks must not make each pull longer.
+  auto matters = x.spec->has_timeouts() || x.fills_gap
+                 || step.now - x.got_slot_at >= seconds{1};
+  if (!matters || x.phase() == attempt_phase::queued)
+    return;
+  auto deadline = x.timer.deadline(step.now);
+  auto& timeouts = x.spec->timeouts();
+  if (auto total = to_milliseconds(timeouts.total()); total.count() > 0)
+    deadline = std::min(deadline, x.got_slot_at + total);
+  auto stop_timeout = timeouts.has_stop() ? to_milliseconds(timeouts.stop())
+                                          : options_.term_grace;
+  auto end
+    = deadline == time_point::max()
+        ? unknown_time
+        : floor<milliseconds>(deadline.time_since_epoch()) + stop_timeout;
+  options_.pool->list(x.booked, {x.key.task, x.booked.size, end, x.fills_gap});
+}
+
+std::optional<running_report>
+attempt_runner::running_since(uint64_t& version) const {
+  auto attempts = options_.pool->running_since(version);
+  if (!attempts)
+    return std::nullopt;
+  return running_report{std::move(*attempts), options_.term_grace};
 }
 
 void attempt_runner::handle(worker_step&, worker_attempt& x, run_exited&) {

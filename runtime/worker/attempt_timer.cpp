@@ -44,4 +44,12 @@ attempt_timer::action attempt_timer::poll(time_point now) {
   return ran_ms - delay_ms >= limit_.limit_ms() ? action::stop : action::none;
 }
 
+attempt_timer::time_point attempt_timer::deadline(time_point now) const {
+  constexpr std::chrono::milliseconds max_limit = std::chrono::years{100};
+  const std::chrono::milliseconds limit{limit_.limit_ms()};
+  if (limit.count() <= 0 || limit > max_limit)
+    return time_point::max();
+  return (state_ == state::waiting ? now : started_at_) + limit;
+}
+
 } // namespace coppice

@@ -40,6 +40,10 @@ public:
   /// Returns what is due. A warning is returned once.
   action poll(time_point now);
 
+  /// Returns when the command reaches its limit; `time_point::max()` without a
+  /// limit. A command that has not started counts as starting at *now*.
+  time_point deadline(time_point now) const;
+
   const proto::TimeLimit& limit() const {
     return limit_;
   }

@@ -132,6 +132,9 @@ private:
 
     /// Version of the `recent_files` that the manager has.
     uint64_t files_version = 0;
+
+    /// Version of the list of running attempts that the manager has.
+    uint64_t running_version = 0;
   };
 
   struct shutdown {

@@ -121,6 +121,11 @@ void manager_session::send_pull(worker_step& step) {
   auto slots = runner_.offer(step, &held);
   write_offer(slots, reserved, x);
   write_holdings(held, x);
+  if (auto running = runner_.running_since(link_.running_version))
+    write_running(*running,
+                  std::chrono::floor<std::chrono::milliseconds>(
+                    step.now.time_since_epoch()),
+                  x);
   for (auto [product, were_short] : runner_.take_recent_ends())
     (*x.mutable_ended())[product] = were_short;
   if (auto version = options_.files->version();

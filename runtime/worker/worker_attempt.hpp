@@ -136,6 +136,8 @@ public:
   bool adoptable = false;
   /// The worker may restart the attempt when it is about to run out of memory.
   bool may_regenerate = false;
+  /// See `Assignment`.
+  bool fills_gap = false;
 
   // -- its slot ---------------------------------------------------------------
 
