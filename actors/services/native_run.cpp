@@ -23,18 +23,8 @@ namespace {
 
 using ms = std::chrono::milliseconds;
 
-/// Limits on waiting calls; further ones are refused.
-constexpr size_t most_waiting_calls = 20'000;
-constexpr size_t most_waiting_bytes = size_t{64} << 20;
-
 /// Reports quote the exceptions of users' code, which may have any text.
 constexpr size_t max_report_bytes = 900;
-
-/// Calls that wait in the mailbox of a service, or to become durable.
-struct call_load {
-  std::atomic<size_t> calls = 0;
-  std::atomic<size_t> bytes = 0;
-};
 
 native_limits limits_of(const proto::ServiceSpec& x) {
   native_limits result;
@@ -57,8 +47,7 @@ native_run_state::~native_run_state() {
   // Nobody may wait forever, however this ended.
   if (options.here.services)
     options.here.services->erase(options.start.who, options.start.epoch);
-  for (auto& [ticket, answer] : tickets)
-    answer({std::nullopt, service_refusal::unknown});
+  options.calls->close();
 }
 
 // -- initialization -----------------------------------------------------------
@@ -127,22 +116,14 @@ void native_run_state::on_loaded(result<journal_loader::loaded> x) {
 
 service_handler native_run_state::make_handler() {
   return [me = caf::actor_cast<caf::actor_addr>(self),
-          load = std::make_shared<call_load>()](proto::ServiceCall call,
-                                                service_answer_handler answer) {
+          weak = std::weak_ptr{options.calls}](proto::ServiceCall call,
+                                               service_answer_handler answer) {
     auto to = caf::actor_cast<native_run_actor>(me);
-    if (!to)
+    auto calls = weak.lock();
+    if (!to || !calls)
       return answer({std::nullopt, service_refusal::not_here});
-    if (load->calls >= most_waiting_calls || load->bytes >= most_waiting_bytes)
-      return answer({std::nullopt, service_refusal::not_ready});
-    auto bytes = call.body().size();
-    ++load->calls;
-    load->bytes += bytes;
-    auto counted = [load, bytes, answer = std::move(answer)](service_result x) {
-      --load->calls;
-      load->bytes -= bytes;
-      answer(std::move(x));
-    };
-    caf::anon_send(to, native_call{std::move(call), std::move(counted)});
+    if (auto ticket = calls->add(call.body().size(), std::move(answer)))
+      caf::anon_send(to, native_call{std::move(call), *ticket});
   };
 }
 
@@ -170,17 +151,17 @@ void native_run_state::on_call(native_call& x) {
   // The call may have been queued while the node was frozen.
   if (over || leaving || !core || core->failure()
       || (lease && lease->is_over()))
-    return x.answer({std::nullopt, service_refusal::not_ready});
-  tickets.emplace(++last_ticket, std::move(x.answer));
+    return options.calls->answer(x.ticket,
+                                 {std::nullopt, service_refusal::not_ready});
   auto call = call_of(x.call);
-  options.progress->call = call;
+  options.calls->begin(x.ticket, call);
   {
     const user_call marked{culprit(call)};
-    core->handle(last_ticket, x.call, clock::now(),
+    core->handle(x.ticket, x.call, clock::now(),
                  options.faults->cause_of(options.start.who.service, call));
   }
-  options.progress->call = 0;
-  ++options.progress->handled;
+  if (!options.calls->end())
+    return finish(proto::SERVICE_STOPPED, "it has returned too late");
   if (core->failure())
     options.faults->add(culprit(call, "could not apply its events"));
   pump();
@@ -300,11 +281,8 @@ void native_run_state::on_looked_up(uint64_t sequence, const proto::Reply& x) {
 }
 
 void native_run_state::answer_all() {
-  for (auto& x : core->take_answers()) {
-    auto ticket = tickets.extract(x.ticket);
-    if (!ticket.empty())
-      ticket.mapped()(std::move(x.what));
-  }
+  for (auto& x : core->take_answers())
+    options.calls->answer(x.ticket, std::move(x.what));
 }
 
 // -- snapshots ----------------------------------------------------------------
@@ -395,10 +373,10 @@ native_run(observed_pointer<native_run_actor, native_run_state> self,
   self->state.init(std::move(options));
   self->tell = [&x = self->state] {
     return fmt::format(
-      "{} requests handled, {} wait for the journal\nthe journal ends with "
+      "{} requests handled, {} not answered yet\nthe journal ends with "
       "item {}; its snapshot has {} bytes, and the events after it {}\n{}",
-      x.options.progress->handled.load(), x.tickets.size(), x.head.last(),
-      x.head.snapshot_bytes(), x.head.event_bytes(),
+      x.options.calls->current().handled, x.options.calls->size(),
+      x.head.last(), x.head.snapshot_bytes(), x.head.event_bytes(),
       clean_utf8(x.warning, max_report_bytes));
   };
   return {

@@ -8,13 +8,13 @@
 #include "actors/services/snapshot_run.hpp"
 #include "runtime/service/journal_loader.hpp"
 #include "runtime/service/native_core.hpp"
+#include "runtime/service/open_calls.hpp"
 #include "runtime/service/service_faults.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
-#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <map>
@@ -25,7 +25,8 @@ namespace coppice {
 /// A request for the service, from any thread.
 struct native_call {
   proto::ServiceCall call;
-  service_answer_handler answer;
+  /// From `open_calls`.
+  uint64_t ticket = 0;
 };
 
 /// The NATIVE_RUN of one instance.
@@ -36,16 +37,6 @@ using native_run_actor = instance_actor::extend<caf::reacts_to<native_call>,
                                                 // Takes the journal again.
                                                 caf::reacts_to<caf::open_atom>>;
 
-/// What the thread of a native service is doing, for whoever watches for a
-/// hang.
-struct native_progress {
-  /// Number of requests that it has handled.
-  std::atomic<uint64_t> handled = 0;
-
-  /// The `call_of` the request that it is handling; 0 if there is none.
-  std::atomic<uint64_t> call = 0;
-};
-
 /// Start options of NATIVE_RUN.
 struct native_run_options {
   instance_start start;
@@ -54,8 +45,8 @@ struct native_run_options {
 
   std::shared_ptr<service_faults> faults = std::make_shared<service_faults>();
 
-  std::shared_ptr<native_progress> progress
-    = std::make_shared<native_progress>();
+  /// Lives as long as the thread of the service.
+  std::shared_ptr<open_calls> calls = std::make_shared<open_calls>();
   /// Whether snapshots are made in threads of their own; off in tests.
   bool threads = true;
   /// A snapshot is made once the events since the last one are larger than both
@@ -161,10 +152,6 @@ struct native_run_state {
   proto::JournalHead head;
 
   std::optional<native_core> core;
-
-  std::map<uint64_t, service_answer_handler> tickets;
-
-  uint64_t last_ticket = 0;
 
   /// Start time of this actor.
   clock::time_point began{};

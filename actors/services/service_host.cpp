@@ -133,7 +133,7 @@ void service_host_state::carry_out() {
   auto plan = plan_host(rows, options.node, options.incarnation, has);
   // A native instance may hang, so it is watched until its thread has returned.
   for (auto& key : plan.forget)
-    if (auto& x = all.at(key); !x.run || x.native.progress.expired())
+    if (auto& x = all.at(key); !x.run || x.native.calls.expired())
       all.erase(key);
   for (auto& key : plan.end)
     end(key, all.at(key).state.leaving ? "it was killed"
@@ -278,7 +278,7 @@ instance_actor service_host_state::spawn(instance_start x,
   native_run_options how;
   how.make = options.classes.at(class_of(x.spec));
   how.faults = options.faults;
-  all.at({x.who, x.epoch}).native = {how.progress, hang_timeout_of(x.spec)};
+  all.at({x.who, x.epoch}).native = {how.calls, hang_timeout_of(x.spec)};
   how.start = std::move(x);
   how.here = std::move(here);
   how.threads = options.threads;
@@ -323,18 +323,19 @@ void service_host_state::on_tick() {
 }
 
 void service_host_state::end_if_hung(const instance_key& key, hosted& x) {
-  auto progress = x.native.progress.lock();
-  if (!progress || x.native.is_hung())
+  auto calls = x.native.calls.lock();
+  if (!calls || x.native.is_hung())
     return;
-  auto call = progress->call.load();
-  x.native.silence.look(self->clock().now(), progress->handled, call != 0);
+  auto [handled, ticket, call] = calls->current();
+  x.native.silence.look(self->clock().now(), handled, ticket != 0);
   if (!x.native.is_hung())
     return;
   auto cause = "has not returned from a request for "
                + format_duration(x.native.timeout);
   options.faults->add(fault_of(key, call, cause));
-  options.stuck->expect({progress, self->clock().now(),
-                         "service " + key.who.service + ' ' + cause});
+  calls->close(ticket, answer_for_fault(cause));
+  options.stuck->watch(
+    {calls, self->clock().now(), "service " + key.who.service + ' ' + cause});
   if (!x.is_sole)
     on_news({key.who, key.epoch, proto::SERVICE_FAILED, "it " + cause});
   end(key, "it " + cause);

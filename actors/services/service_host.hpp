@@ -133,7 +133,7 @@ struct service_host_state {
 
   /// Watches the thread of a native service.
   struct native_watch {
-    std::weak_ptr<native_progress> progress;
+    std::weak_ptr<open_calls> calls;
     std::chrono::milliseconds timeout{0};
     hang_watch silence{};
 

@@ -56,7 +56,7 @@ public:
   void stop(std::chrono::milliseconds grace, proto::Reason) override {
     std::lock_guard guard{shared_->mutex};
     if (!std::exchange(shared_->cancelled, true) && start_.stuck)
-      start_.stuck->expect(
+      start_.stuck->watch(
         {shared_, std::chrono::steady_clock::now() + grace + start_.stuck_after,
          "the function '" + start_.spec->kind() + "' of task "
            + to_string(start_.key.task)

@@ -8,7 +8,7 @@
 
 namespace coppice {
 
-void stuck_threads::expect(thread x) {
+void stuck_threads::watch(thread x) {
   const std::lock_guard guard{mutex_};
   entries_.push_back({std::move(x)});
 }

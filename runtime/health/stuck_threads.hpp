@@ -35,7 +35,7 @@ public:
   };
 
   /// Expects a thread to return by its deadline.
-  void expect(thread x);
+  void watch(thread x);
 
   /// Returns the threads that were overdue at a call at least a second ago, and
   /// still are. So a freeze of the whole node makes no thread look stuck.

@@ -125,6 +125,12 @@ void native_core::remember(const std::vector<proto::JournalItem>& ids) {
 
 // -- requests -----------------------------------------------------------------
 
+proto::ServiceAnswer answer_for_fault(const std::string& cause) {
+  return say_why(
+    500, "this request had no effect, and is not delivered again: the service "
+           + cause);
+}
+
 void native_core::handle(uint64_t ticket, const proto::ServiceCall& x,
                          clock::time_point now, const std::string& fault) {
   if (over_ || failure_)
@@ -136,12 +142,7 @@ void native_core::handle(uint64_t ticket, const proto::ServiceCall& x,
   if (auto known = known_.find(x.id()); known != known_.end())
     return repeat(ticket, known->second, fingerprint);
   if (!fault.empty())
-    return say(
-      ticket,
-      say_why(
-        500,
-        "this request had no effect, and is not delivered again: the service "
-          + fault));
+    return say(ticket, answer_for_fault(fault));
   service_effect effect;
   auto thrown = caught([&] { effect = service_->handle(to_request(x)); });
   if (thrown)

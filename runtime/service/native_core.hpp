@@ -238,4 +238,7 @@ private:
   bool over_ = false;
 };
 
+/// Returns the answer to a request that has crashed or hung its service.
+proto::ServiceAnswer answer_for_fault(const std::string& cause);
+
 } // namespace coppice
