@@ -137,6 +137,7 @@ private:
     if (x.outcome() == proto::SUCCEEDED)
       return out;
     x.set_avoid_ms(60'000);
+    x.set_has_crashed_node(below(4) == 0);
     x.set_out_of_memory(below(4) == 0);
     x.set_is_disk_full(below(8) == 0);
     if (x.out_of_memory())

@@ -140,7 +140,7 @@ CAF_TEST(a former child that ends by itself takes nobody along) {
   // Both are in the mailbox of the group, in this order.
   self->send(shard, atom::retire::value, uint64_t{1});
   caf::anon_send(caf::actor_cast<caf::actor>(shard),
-                 caf::exit_msg{former.address(), caf::sec::runtime_error});
+                 caf::down_msg{former.address(), caf::sec::runtime_error});
   pass(1s);
   CAF_CHECK(!has_ended());
 }

@@ -31,6 +31,20 @@ instance_observer::behavior_type fake_host(instance_observer::pointer,
   return {[=](const instance_news& x) { to->push_back(x); }};
 }
 
+/// Throws after it has applied an addition of 13, and cannot load its state.
+class faulty_counter : public counter {
+public:
+  void apply(std::string_view event) override {
+    counter::apply(event);
+    if (event == "13")
+      throw std::runtime_error{"unlucky"};
+  }
+
+  result<> load(std::string_view) override {
+    return error{ec::invalid_argument, "not UTF-8: \xff"};
+  }
+};
+
 /// Results of a request.
 using outcome_ptr = std::shared_ptr<std::vector<service_result>>;
 
@@ -454,6 +468,37 @@ CAF_TEST(who leaves does not wait for a snapshot) {
   CAF_CHECK_EQUAL(status(), proto::SERVICE_STOPPED);
   self->send(link, fake_answer{0, refusal(ec::fenced, "it is over")});
   consume_messages();
+}
+
+CAF_TEST(an exception in apply loses no answered change and is not repeated) {
+  spec.set_durability(proto::DURABLE_INTERVAL);
+  spec.set_capture_interval_ms(3'600'000);
+  auto objects = std::make_shared<int>(0);
+  make = [objects] {
+    ++*objects;
+    return std::make_unique<faulty_counter>();
+  };
+  start();
+  CAF_CHECK_EQUAL(text(add("a", 2)), "2\n");
+  for (auto i = 0; i < 3; ++i)
+    CAF_CHECK(text(add("b", 13)).starts_with("this request had no effect"));
+  CAF_CHECK_EQUAL(*objects, 2);
+  CAF_CHECK_EQUAL(text(add("b", 3)), "5\n");
+  CAF_CHECK_EQUAL(status(), proto::SERVICE_READY);
+}
+
+CAF_TEST(a snapshot that cannot be loaded replaces no events) {
+  snapshot_bytes = 2;
+  make = [] { return std::make_unique<faulty_counter>(); };
+  start(1);
+  for (auto i = 0; i < 5; ++i)
+    add(std::to_string(i));
+  CAF_CHECK(cluster->journal.head.snapshot() == 0);
+  CAF_CHECK(news->back().warning.find("cannot load") != std::string::npos);
+  CAF_CHECK(news->back().warning.find('\xff') == std::string::npos);
+  crash();
+  start(2);
+  CAF_CHECK_EQUAL(value(), "5\n");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -4,6 +4,7 @@
 #include "actors/supervise/part_desk.hpp"
 
 #include "actors/observed.hpp"
+#include "actors/state_report.hpp"
 #include "actors/supervise/supervisor.hpp"
 
 #include <caf/test/dsl.hpp>
@@ -165,6 +166,28 @@ CAF_TEST(a level that does not exist is refused) {
     y.mutable_log_level()->set_level("loud");
   });
   CAF_CHECK(reply.has_error());
+}
+
+CAF_TEST(a trace can follow one task through all parts) {
+  auto trace
+    = [](proto::PartRequest& x) { x.mutable_trace()->set_task("1.1.7"); };
+  CAF_CHECK(ask({}, trace).part().filters());
+  for (auto* id : {"1.1.7", "1.1.77"}) {
+    proto::Request x;
+    x.mutable_cancel()->add_ids(id);
+    self->send(counter, x);
+  }
+  consume_messages();
+  CAF_CHECK(ask({}, trace).part().messages_size() == 1);
+}
+
+CAF_TEST(a report of state is bounded) {
+  state_report out;
+  out.list("lines", std::vector<std::string>(1'000, std::string(1'000, 'x')),
+           std::identity{});
+  CAF_CHECK(out.text().starts_with("lines: 1000\n"));
+  CAF_CHECK(out.text().ends_with("and 980 more\n"));
+  CAF_CHECK(out.text().size() < 10'000);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -221,9 +221,9 @@ CAF_TEST(a worker that is stopped does not wait for ever) {
   assign({make(key(1), "fake")});
   script->answers_reports = false;
   self->send_exit(aut, caf::exit_reason::user_shutdown);
-  pass(options.term_grace + options.stop_slack - 1s);
+  pass(options.term_grace - 1s);
   CAF_CHECK(is_alive());
-  pass(2s);
+  pass(options.stop_slack + 2s);
   CAF_CHECK(!is_alive());
 }
 

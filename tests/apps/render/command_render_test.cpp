@@ -413,7 +413,7 @@ CAF_TEST(the tree says which part of which shard has ended last) {
   failed.set_answer_us(1'200);
   CAF_CHECK_EQUAL(
     render_tree(x, now),
-    "PART                   STATE    RESTARTS  ANSWERS IN  SINCE\n"
+    "PART                   STATE    RESTARTS  ANSWERS IN  SINCE  WORK\n"
     "m1                     running  2         -           -\n"
     "`- manager             running  0         -           5s\n"
     "   |- shard-0          running  0         -           5s\n"

@@ -179,3 +179,24 @@ CAF_TEST(ten losses in a row on fleets are no tries) {
   earlier[3].set_reason(proto::NODE_STOPPED);
   CAF_CHECK(is_spared_on_fleet(proto::NODE_GONE, earlier));
 }
+
+CAF_TEST(only the culprit of a crash uses up a try) {
+  proto::Hello hello;
+  auto& crash = *hello.add_crashes();
+  crash.set_incarnation(5);
+  crash.set_cause("crashed with SIGSEGV");
+  assign_ref(*crash.mutable_task(), key.task);
+  crash.set_attempt(key.attempt);
+  auto end_of = [&](const attempt_key& which, uint64_t incarnation) {
+    auto x = judgement(which, lease(), proto::NODE_GONE, {});
+    blame_crash(hello, incarnation, x);
+    return x;
+  };
+  auto culprit = end_of(key, 5);
+  CAF_CHECK(culprit.started() && culprit.has_crashed_node());
+  CAF_CHECK(culprit.error().message() == "its function crashed with SIGSEGV");
+  CAF_CHECK(end_of({{1, 1, 8}, 1}, 5).is_spared());
+  CAF_CHECK(!end_of(key, 6).is_spared() && !end_of(key, 6).has_crashed_node());
+  crash.set_cluster("the node's own, which has the same ids");
+  CAF_CHECK(end_of(key, 5).is_spared());
+}

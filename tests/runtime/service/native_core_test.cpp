@@ -176,7 +176,7 @@ CAF_TEST(an answer that is kept no more is not made anew) {
   CAF_CHECK_EQUAL(said(4), "not ready");
 }
 
-CAF_TEST(code that throws answers 500 or ends the service) {
+CAF_TEST(code that throws answers 500 and spares earlier requests) {
   core.handle(1, post("a", "throw"), now);
   CAF_CHECK_EQUAL(said(1).substr(0, 3), "500");
   CAF_CHECK(!core.failure());
@@ -184,8 +184,9 @@ CAF_TEST(code that throws answers 500 or ends the service) {
   core.next_append(now);
   core.handle(3, post("c", "poison"), now);
   CAF_REQUIRE(core.failure());
-  CAF_CHECK_EQUAL(said(2), "unknown");
-  CAF_CHECK_EQUAL(said(3), "not here");
+  CAF_CHECK_EQUAL(said(3).substr(0, 3), "500");
+  core.appended();
+  CAF_CHECK_EQUAL(said(2), "200 2");
   core.handle(4, post("d", "1"), now);
   CAF_CHECK_EQUAL(said(4), "not here");
 }
@@ -380,6 +381,17 @@ CAF_TEST(an id that was used again after its window is remembered) {
   x.handle(1, post("a", "1"), now + 1h);
   CAF_CHECK(!x.next_append(now + 1h));
   CAF_CHECK_EQUAL(x.take_answers().at(0).what.answer->status(), 422u);
+}
+
+CAF_TEST(a request with a fault is refused unless it has had its effect) {
+  core.handle(1, post("a", "1"), now, "crashed");
+  CAF_CHECK_EQUAL(said(1).substr(0, 3), "500");
+  CAF_CHECK(core.is_idle());
+  core.handle(2, post("b", "2"), now);
+  core.handle(3, post("b", "2"), now, "crashed");
+  core.next_append(now);
+  core.appended();
+  CAF_CHECK_EQUAL(said(3), "200 2");
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

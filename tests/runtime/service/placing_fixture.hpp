@@ -31,7 +31,7 @@ struct placing_fixture {
     node_entry x;
     x.start = {node, incarnation};
     x.changed = {1, ++list_version_counter};
-    proto::NodeCard card;
+    auto card = cards[node];
     card.set_worker(true);
     for (auto& label : labels[node])
       card.add_labels(label);
@@ -75,6 +75,7 @@ struct placing_fixture {
     x.set_node(node);
     x.set_incarnation(alive.at(node));
     x.set_known(version);
+    x.mutable_faults()->Add(faults[node].begin(), faults[node].end());
     x.set_knows_deploys(room.has_value());
     if (room)
       *x.mutable_room() = *room;
@@ -177,6 +178,8 @@ struct placing_fixture {
   std::map<std::string, uint64_t> alive;
   std::map<std::string, proto::ServiceStatus> reports;
   std::map<std::string, std::vector<std::string>> labels;
+  std::map<std::string, proto::NodeCard> cards;
+  std::map<std::string, std::vector<proto::CodeFault>> faults;
   uint64_t version = 1;
   uint64_t list_version_counter = 0;
   /// How many commands the planner has proposed.

@@ -153,4 +153,23 @@ CAF_TEST(a name that means two things is refused until it is said which) {
   CAF_CHECK_EQUAL(targets("service:n1"), names{"n2 n1/0"});
 }
 
+CAF_TEST(a native service that was ready here must load elsewhere) {
+  serve("broken", {"n1"}).mutable_places(0)->set_status(proto::SERVICE_FAILED);
+  auto& bank = serve("bank", {"n1"});
+  bank.set_failures(7);
+  for (auto& x : services)
+    x.mutable_spec()->set_form(proto::NATIVE_SERVICE);
+  add_handed_services(row, services);
+  CAF_CHECK(look().unloaded.empty());
+  bank.mutable_places(0)->set_node("n2");
+  bank.mutable_places(0)->set_status(proto::SERVICE_FAILED);
+  bank.set_last_failure("bad event");
+  bank.set_failures(8);
+  CAF_CHECK(look().unloaded == "bank" && look().unloadable.empty());
+  bank.set_failures(9);
+  CAF_CHECK(look().unloadable == "bank: bad event");
+  bank.set_stopped(true);
+  CAF_CHECK(look().unloaded.empty());
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -426,4 +426,14 @@ CAF_TEST(a node stays while a service with overlap gets no successor) {
   CAF_CHECK_EQUAL(next(limits.move), proto::CAPTURE);
 }
 
+CAF_TEST(a node stays until another has loaded its native services) {
+  enter(proto::DRAIN);
+  say(proto::DRAIN);
+  facts.unloaded = "bank";
+  CAF_CHECK(!look(limits.move));
+  CAF_CHECK_EQUAL(end(std::chrono::hours{1}), proto::ROLLED_BACK);
+  facts.unloadable = "bank: bad event";
+  CAF_CHECK(look()->why() == "no other node can load service bank: bad event");
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
