@@ -165,6 +165,37 @@ void remove_and_add(const strike& x) {
 
 // -- the table ----------------------------------------------------------------
 
+/// Adds a request to kill each actor below *part*.
+void add_kills(const proto::TreePart& part, const proto::Request& above,
+               std::vector<proto::Request>& out) {
+  for (auto& x : part.parts())
+    if (x.work().empty()) {
+      auto request = above;
+      request.mutable_part()->add_path(x.name());
+      out.push_back(request);
+      add_kills(x, request, out);
+    }
+}
+
+void kill_actors(const strike& x) {
+  for (auto i = 0; i < 3; ++i) {
+    proto::Request request;
+    request.mutable_tree()->set_node(x.victim.name());
+    auto tree = x.all.ask(request).tree();
+    request.mutable_part()->set_node(x.victim.name());
+    request.mutable_part()->mutable_kill()->set_force(true);
+    std::vector<proto::Request> kills;
+    add_kills(tree.root(), request, kills);
+    if (kills.empty())
+      return;
+    auto& chosen = kills[below(kills.size())];
+    record(whole_cluster, "  " + chosen.part().ShortDebugString());
+    expect_killed_actors(x.victim.name());
+    x.all.ask(chosen);
+    sleep_for(x.length / 3);
+  }
+}
+
 enum class victims : uint8_t { managers, workers };
 
 struct fault {
@@ -188,6 +219,7 @@ constexpr fault faults[] = {
   {"manager's connections break", victims::managers, reset_connections},
   {"manager is regenerated", victims::managers, regenerate},
   {"manager takes a lead", victims::managers, transfer_lead},
+  {"manager's actors are killed", victims::managers, kill_actors},
   {"all managers crash", victims::managers, crash_managers},
   {"product moves", victims::managers, move_product},
   {"queue is capped", victims::managers, cap_queue},
@@ -202,6 +234,7 @@ constexpr fault faults[] = {
   {"worker is cut one way", victims::workers, cut_one_way},
   {"worker's connections break", victims::workers, reset_connections},
   {"worker is drained", victims::workers, drain},
+  {"worker's actors are killed", victims::workers, kill_actors},
   {"worker is regenerated", victims::workers, regenerate},
 };
 

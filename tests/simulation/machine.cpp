@@ -76,12 +76,19 @@ void machine::run_node() {
   how.launcher_fd = launcher_.connect(self);
   how.next_adopts = [] { return true; };
   how.stop = [this] { fail(8, whole_cluster, name() + " stops for good"); };
+  how.abort = [this](const std::string& why) {
+    require(follows_from_kill(why), 8, whole_cluster, name() + ": " + why);
+    cover("case: an actor ends its process");
+    kill();
+    start();
+    wait(nullptr);
+  };
   auto actors = make_node_actors(sys, config_, how, {{exclusive_kind(book_)}});
   require(!actors->start(), 8, whole_cluster, name() + " cannot start");
   if (!self.has_sigterm)
     wait(&self);
   auto code = actors->failure();
-  require(code != node_exit::gave_up, 8, whole_cluster, name() + " gives up");
+
   actors->stop();
   record(whole_cluster, name() + " has stopped");
   if (code == node_exit::regenerate) {

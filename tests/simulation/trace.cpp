@@ -10,6 +10,8 @@
 #include <spdlog/sinks/base_sink.h>
 #include <spdlog/spdlog.h>
 
+#include <algorithm>
+#include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <iostream>
@@ -26,6 +28,7 @@ struct trace_data {
   std::vector<std::pair<uint32_t, std::string>> lines;
   uint64_t hash = 0;
   std::set<std::string> covered;
+  std::set<std::string> nodes_with_kills;
 } trace;
 
 std::string with_time(const std::string& text) {
@@ -39,8 +42,9 @@ class log_sink : public spdlog::sinks::base_sink<spdlog::details::null_mutex> {
                 + std::string{x.payload.begin(), x.payload.end()};
     if (trace.level)
       std::cout << with_time("    " + text) << std::flush;
-    // No simulated fault needs an operator, or ends a single actor.
-    require(x.level < spdlog::level::err, 8, whole_cluster, text);
+    // No simulated fault needs an operator.
+    require(x.level < spdlog::level::err || follows_from_kill(text), 8,
+            whole_cluster, text);
   }
 
   void flush_() override {}
@@ -67,6 +71,18 @@ void record(uint32_t subject, const std::string& text) {
                          : fmt::format("user {}: {}", subject, text)));
   if (trace.level)
     std::cout << trace.lines.back().second << std::flush;
+}
+
+void expect_killed_actors(const std::string& node) {
+  trace.nodes_with_kills.insert(node);
+}
+
+bool follows_from_kill(const std::string& text) {
+  constexpr std::array causes{"it was killed", "failed while it held commands",
+                              "exclusive attempts of the previous executor"};
+  return trace.nodes_with_kills.contains(this_process().name)
+         && std::ranges::any_of(
+           causes, [&](auto* x) { return text.find(x) != std::string::npos; });
 }
 
 void cover(const std::string& what) {

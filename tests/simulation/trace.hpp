@@ -39,4 +39,11 @@ inline void require(bool holds, int rule, uint32_t subject,
 /// Reports a hash of all events and what was covered, one line each, and exits.
 [[noreturn]] void pass();
 
+/// Records that a user kills actors of *node*.
+void expect_killed_actors(const std::string& node);
+
+/// Returns whether *text* reports a failure of this process that such a kill
+/// has caused.
+bool follows_from_kill(const std::string& text);
+
 } // namespace coppice::sim
