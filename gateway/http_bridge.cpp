@@ -161,6 +161,7 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
     return respond(http::problem(request.error()));
   request.value().set_by(x->request.x.by);
   request.value().set_role(x->request.x.role);
+  request.value().set_from_task(x->request.x.from_task);
   std::function<void()> recall;
   if (how.recall)
     recall = [to = options.cluster, y = how.recall(request.value())] {

@@ -14,6 +14,7 @@
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/task/attach_rules.hpp"
+#include "runtime/text/task_token.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
 
@@ -124,13 +125,16 @@ void directory_state::admit_from_task(proto::Request& x,
   check.mutable_check_token()->mutable_token()->swap(*x.mutable_task_token());
   if (!depends_on_author(x))
     return admit(x, f);
-  check_token(check, [this, x, f](proto::Reply& reply) mutable {
+  auto task = task_in_token(check.check_token().token());
+  check_token(check, [this, x, f, task](proto::Reply& reply) mutable {
     if (reply.has_error() && !is_token_refused(reply.error()))
       return f(reply);
     // If the token is refused, the request continues with the client's own
     // rights.
     if (auto& owner = reply.check_token().owner(); !owner.empty())
       x.set_by(author_for(owner));
+    if (!reply.has_error())
+      x.set_from_task(task);
     admit(x, f);
   });
 }

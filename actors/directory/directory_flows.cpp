@@ -70,8 +70,10 @@ void directory_state::start_run(const proto::Request& x,
     if (reply.has_error())
       return f(reply);
     auto request = make_submit(x, reply);
-    if (request)
+    if (request) {
+      request.value().set_from_task(x.from_task());
       return submit(request.value(), f);
+    }
     reply = refusal(request.error());
     f(reply);
   });

@@ -52,6 +52,7 @@ struct directory_state::submission {
 
   proto::SubmitRequest request;
   std::string by;
+  std::string from_task;
   proto::Reply reply;
   reply_handler then;
   /// By name.
@@ -73,6 +74,8 @@ struct directory_state::submission {
   void add_specs(part& to, const std::string& name, const product& x,
                  const shard_visit& next) const {
     to.request.set_by(by);
+    if (!from_task.empty())
+      to.request.set_from_task(from_task);
     auto& out = *to.request.mutable_submit();
     auto& route = *out.add_products();
     route.set_name(name);
@@ -124,6 +127,7 @@ void directory_state::submit(proto::Request& x, const reply_handler& f) {
   all->then = f;
   all->request = std::move(*x.mutable_submit());
   all->by = x.by();
+  all->from_task = x.from_task();
   all->reply.mutable_submit();
   auto owner = person_named_by(x.by());
   owner.set_name(owner_named_by(x.by())); // Most owners have no row.

@@ -54,6 +54,7 @@ struct client_port_state {
     if (open_requests == max_open_client_requests)
       return answer(
         number, refusal(ec::overloaded, "too many requests are in progress"));
+    x.clear_from_task();
     if (client.role() != proto::TOKEN_ROLE_UNKNOWN || x.task_token().empty())
       return admit(number, client, x);
     // A sign-in or a renewed credential would outlast the attempt that the
@@ -61,6 +62,7 @@ struct client_port_state {
     if (x.has_sign_in() || x.has_renew())
       return answer(number, refusal(ec::forbidden, "a task cannot sign in"));
     auto token = std::exchange(*x.mutable_task_token(), {});
+    x.set_from_task(task_in_token(token));
     if (token == task_token && self->clock().now() < task_token_trusted_until)
       return admit(number, task_owner, x);
     check_task_token(number, std::move(token), std::move(x));

@@ -5,6 +5,7 @@
 #include "gateway/http/problem.hpp"
 #include "gateway/http/router.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/text/task_token.hpp"
 
 #include <boost/algorithm/string/predicate.hpp>
 
@@ -159,10 +160,13 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
                 : role_of(x, known, now_ms);
   if (role == proto::TOKEN_ROLE_UNKNOWN)
     by.clear();
+  auto token = task_token_of(x);
+  auto is_task = !token.empty() && known && !known->name_of(token).empty();
   routed_call result{&what,
                      {std::move(match.values), std::move(target.value().query),
                       std::move(x.headers), std::move(x.body), std::move(by),
-                      role, x.is_http_1_0}};
+                      role, x.is_http_1_0,
+                      is_task ? task_in_token(token) : ""}};
   if (!known && is_probe(what)) {
     proto::Reply reply;
     reply.mutable_error()->set_message(tokens_unknown);

@@ -34,6 +34,8 @@ struct call {
   /// See `role_of`.
   proto::TokenRole role = proto::TOKEN_ROLE_UNKNOWN;
   bool is_http_1_0 = false;
+  /// The task whose token the caller has; empty for other callers.
+  std::string from_task{};
 
   /// Returns a parameter of the query, if it is there.
   std::optional<std::string_view> parameter(std::string_view name) const;

@@ -47,7 +47,10 @@ std::string original_spec(const table_view& view, const task_id& id) {
 /// Applies the items of one command.
 class submitter {
 public:
-  explicit submitter(context ctx) : ctx_(ctx), nodes_(ctx.view) {
+  submitter(context ctx, const proto::SubmitCommand& command)
+    : ctx_(ctx),
+      command_(command),
+      nodes_(ctx.view) {
     // nop
   }
 
@@ -170,6 +173,9 @@ private:
       ctx_.effects.format = get_format(view);
     row.set_is_indexed(*ctx_.effects.format >= index_format);
     row.set_notify(item.notify() && row.is_indexed());
+    if (command_.has_from_task()
+        && *ctx_.effects.format >= lasting_changes_format)
+      *row.mutable_from_task() = command_.from_task();
     if (!item.started_by().empty())
       record_starter(item, row);
     index_names(ctx_, id, row, item.spec(), 1);
@@ -262,6 +268,8 @@ private:
 
   context ctx_;
 
+  const proto::SubmitCommand& command_;
+
   node_memo nodes_;
 
   proto::ProductRow product_;
@@ -279,7 +287,7 @@ private:
 
 void apply_submit(context ctx, const proto::SubmitCommand& command,
                   proto::SubmitOutcome& outcome) {
-  submitter submit{ctx};
+  submitter submit{ctx, command};
   outcome.mutable_items()->Reserve(command.items_size());
   for (auto& item : command.items())
     submit(item, *outcome.add_items());
