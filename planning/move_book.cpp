@@ -3,6 +3,7 @@
 
 #include "planning/move_book.hpp"
 
+#include "planning/passing_rights.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -68,12 +69,14 @@ move_book::weigh(const table_view& view, const attempt_key& key,
               {},
               row.priority(),
               now_ms - row.leased_ms(),
-              row.was_preempted(),
               lease.stopping.has_value()};
   if (!lease.started || out.lost_work_ms < min_run_before_preemption_ms
       || row.stays() || !lease.checkpoint_refused.empty())
     return std::nullopt;
   auto spec = specs_.read(view, key.task).value_or(proto::TaskSpec{});
+  // See sdk/python/coppice/_calls/pool_process.py.
+  if (lease.progress.message() == "idle")
+    out.idle_in_pool = python_pool_in(spec);
   if (resumes(spec.exec())) {
     auto since_write = now_ms + row.changed_shift_ms() - lease.written_ms;
     out.lost_work_ms

@@ -26,11 +26,12 @@ std::string inspect_state(const state_replicator_state& x) {
   out.line(fmt::format("{} commands wait, {} batches are in flight, {} "
                        "committed entries are not applied",
                        x.waiting.size(), x.flights.size(), x.backlog.size()));
-  auto name_of = [managers = x.roster()](uint64_t member) {
+  auto name_of = [&x, managers = x.roster()](uint64_t member) {
     for (auto& y : managers)
       if (manager_tag(y.name()) == tag_of(member))
         return y.name();
-    return "member " + std::to_string(member);
+    return managers.empty() ? x.options.node
+                            : "member " + std::to_string(member);
   };
   if (auto members = raft.members())
     out.list("members", members.value(), [&](const member_record& y) {

@@ -124,7 +124,7 @@ void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
     return;
   auto rules = unpack_class_labels(needs.labels);
   queue.define_class(number, needs.kind, rules, needs.size, needs.pools);
-  if (std::ranges::count(rules, preempts_label) > 0)
+  if (queue.is_preemptible(number))
     preemptible.classes.emplace(number, needs.size);
 }
 
@@ -179,7 +179,7 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
   auto& w = i->second;
   if (!added && w.connection != x.connection()) {
     queue.withdraw(key); // Its savings ended with the connection.
-    queue.forget_files(key);
+    queue.forget_reports(key);
     i->second = worker{};
     added = true;
   }
@@ -188,11 +188,13 @@ void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
     w.connection = x.connection();
     w.kinds = strings(x.kinds());
     w.labels = strings(x.labels());
+    managers.apply(key.node, w.labels);
     self->monitor(from);
     load_kinds();
   }
   w.credit.pulled(read_offer(x), x.seen(), read_holdings(x));
-  read_clock();
+  queue.hear_running(key, read_running(x, read_clock()),
+                     {x.seen(), w.credit.sent()});
   refresh_offer(key);
   queue.hear_holdings(key, w.credit.held());
   queue.hear_files(key, x);
@@ -230,6 +232,13 @@ void job_scheduler_state::refresh_offers(const std::string& node) {
     refresh_offer(i->first);
 }
 
+void job_scheduler_state::relabel_workers() {
+  for (auto& [key, w] : workers) {
+    managers.apply(key.node, w.labels);
+    refresh_offer(key);
+  }
+}
+
 void job_scheduler_state::on_nodes(const node_news& x) {
   auto is_first = std::exchange(options.awaits_nodes, false);
   for (auto& row : *x.rows) {
@@ -249,9 +258,8 @@ void job_scheduler_state::on_nodes(const node_news& x) {
       recovered_ms.erase(row.start.node);
     refresh_offer(row.start);
   }
-  if (is_first)
-    for (auto& [key, w] : workers)
-      refresh_offer(key);
+  if (managers.update(*x.rows) || is_first)
+    relabel_workers();
   review("it was stopped");
   schedule_dispatch();
 }
@@ -261,7 +269,7 @@ void job_scheduler_state::on_down(const caf::down_msg& x) {
     if (i->second.handle.address() == x.source) {
       queue.withdraw(i->first);
       queue.hear_holdings(i->first, {});
-      queue.forget_files(i->first);
+      queue.forget_reports(i->first);
       i = workers.erase(i);
     } else {
       ++i;
@@ -310,7 +318,7 @@ void job_scheduler_state::on_dispatch() {
   proto::Command command;
   auto& items = *command.mutable_lease();
   auto read = store->read([&](const table_view& view, uint64_t) {
-    table_queue_reader reader{view, queue, pools_clear_to};
+    auto reader = reader_of(view);
     round->picks = queue.pick_all(reader, options.max_leases);
     round->changes = get_change_count(view);
     ask_other_shards(view, reader.unclear());
@@ -368,6 +376,7 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
         continue; // The view failed; the lease will expire.
       if (spec->has_exec())
         assignment->set_owner(get_owner(view, pick.id));
+      assignment->set_fills_gap(pick.fills_gap);
       auto& to = out[pick.worker];
       to.assignments.push_back(std::move(assignment));
       add_lease(to, pick.id, attempt, pick.worker, *spec,
@@ -475,9 +484,7 @@ job_scheduler(observed_pointer<job_scheduler_impl, job_scheduler_state> self,
   }
   self->set_down_handler([self](caf::down_msg& x) { self->state.on_down(x); });
   self->send(self->state.tracker, local_job_scheduler_actor{self});
-  self->tell = [self] {
-    return std::to_string(self->state.workers.size()) + " workers";
-  };
+  self->tell = [self] { return inspect_state(self->state); };
   return {
     [self](proto::Request& x) { return self->state.on_request(x); },
     [self](proto::Pull& x, worker_actor& from) {

@@ -6,6 +6,7 @@
 #include "actors/observed.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "planning/manager_labels.hpp"
 #include "planning/node_rule_review.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/dispatch/dispatcher.hpp"
@@ -214,6 +215,8 @@ struct job_scheduler_state {
   /// Starts the timer of `on_tick` if that has something to do.
   void keep_ticking();
 
+  table_queue_reader reader_of(const table_view& view);
+
   /// Reads the queue. A failure is only logged, since the next tick tries
   /// again.
   void read_queue(const std::function<void(queue_reader&)>& f);
@@ -262,11 +265,12 @@ struct job_scheduler_state {
   caf::result<proto::Reply> count(proto::Request& x);
 
   void explain_product(const table_view& view, const task_id& id,
-                       const proto::TaskRow& row, proto::ExplainReply& out);
+                       const proto::TaskRow& row, const start_forecast& start,
+                       proto::ExplainReply& out);
 
   /// Explains why a queued task does not run.
   std::string explain_queued(const table_view& view, const task_id& id,
-                             uint32_t task_class);
+                             uint32_t task_class, const start_forecast& start);
 
   // -- parts of the handlers --------------------------------------------------
 
@@ -329,6 +333,9 @@ struct job_scheduler_state {
 
   void refresh_offers(const std::string& node);
 
+  /// Applies `managers` to all workers, and refreshes their offers.
+  void relabel_workers();
+
   /// Reads the kinds that workers registered.
   void learn_class(uint32_t number);
 
@@ -364,6 +371,8 @@ struct job_scheduler_state {
   dispatcher queue;
 
   std::map<worker_key, worker> workers;
+
+  manager_labels managers;
 
   /// Numbers of the classes seen so far.
   std::map<class_needs, uint32_t> classes;
@@ -430,5 +439,8 @@ job_scheduler(observed_pointer<job_scheduler_impl, job_scheduler_state> self,
               std::shared_ptr<const tables> store,
               state_replicator_actor replicator,
               local_task_tracker_actor tracker);
+
+/// Describes the state for `coppice inspect`.
+std::string inspect_state(const job_scheduler_state& x);
 
 } // namespace coppice

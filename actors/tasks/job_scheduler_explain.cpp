@@ -29,7 +29,18 @@ caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
     if (!queued || !task)
       return;
     auto& out = *reply.mutable_explain();
-    out.add_lines(explain_queued(view, id.value(), row->task_class()));
+    read_clock();
+    auto reader = reader_of(view);
+    auto start = queue.forecast(
+      reader, id.value().product, row->task_class(),
+      {row->priority(), id.value().binding, id.value().sequence});
+    ask_other_shards(view, reader.unclear());
+    out.add_lines(explain_queued(view, id.value(), row->task_class(), start));
+    for (auto& line : describe_start(start, task.value().kind() == "exec"))
+      out.add_lines(std::move(line));
+    out.set_start_node(start.node);
+    if (start.starts_in)
+      out.set_start_ms(wall_clock_ms() + start.starts_in->count());
     out.set_stuck(queue.explain(row->task_class()).is_stuck()
                   && task.value().kind() != kind_of_private_queues().name());
     for (auto& line : explain_withheld(row->task_class()))
@@ -37,7 +48,7 @@ caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
     for (auto& line : explain_state(task.value(), wall_clock_ms()))
       out.add_lines(std::move(line));
     *out.mutable_task() = std::move(task.value());
-    explain_product(view, id.value(), *row, out);
+    explain_product(view, id.value(), *row, start, out);
   });
   if (!read)
     return refusal(read.error());
@@ -70,11 +81,14 @@ caf::result<proto::Reply> job_scheduler_state::count(proto::Request& x) {
 
 std::string job_scheduler_state::explain_queued(const table_view& view,
                                                 const task_id& id,
-                                                uint32_t task_class) {
-  table_queue_reader reader{view, queue, pools_clear_to};
-  if (auto full = queue.full_pool(reader, id.product, task_class))
-    return describe_full(*full);
-  if (queue.awaits_store(id.product) && reader.has_outputs(id))
+                                                uint32_t task_class,
+                                                const start_forecast& start) {
+  if (start.pool)
+    return start.yields_quota
+             ? "the free places of the pool '" + start.pool->name
+                 + "' are reserved for a task that is ahead in line"
+             : describe_full(*start.pool);
+  if (queue.awaits_store(id.product) && reader_of(view).has_outputs(id))
     return "the file store has no space for the outputs of earlier tasks; see "
            "'coppice files'";
   auto known = pools_clear_to.find(id.product);
@@ -82,12 +96,16 @@ std::string job_scheduler_state::explain_queued(const table_view& view,
       && (known == pools_clear_to.end() || known->second < id.binding))
     return "its product moved to this shard, and tasks in the same pools may"
            " still be running in the old one";
-  return to_string(queue.explain(task_class));
+  auto why = queue.explain(task_class);
+  if (start.is_reserved)
+    why.reserved_on = start.node;
+  return to_string(why);
 }
 
 void job_scheduler_state::explain_product(const table_view& view,
                                           const task_id& id,
                                           const proto::TaskRow& row,
+                                          const start_forecast& start,
                                           proto::ExplainReply& out) {
   auto product = id.product;
   auto size = size_of_class(view, row.task_class());
@@ -100,8 +118,7 @@ void job_scheduler_state::explain_product(const table_view& view,
      shares.capacity(), size, now_ms - row.changed_ms(),
      get_format(view) < sharing_format ? 0 : now_ms - leased.changed_ms(),
      backlogs[product].is_growing(read_clock()),
-     queue.yields_to_larger_task(product, size,
-                                 {row.priority(), id.binding, id.sequence})},
+     start.yields_quota && !start.pool},
     wall_clock_ms(), out);
 }
 

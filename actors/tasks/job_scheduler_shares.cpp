@@ -28,6 +28,8 @@ bool has_competing_shards(const std::optional<cluster_facts>& x) {
 void job_scheduler_state::on_facts(const cluster_facts& x) {
   options.facts = x;
   queue.set_limits(x.limits);
+  if (managers.set_managers(x.managers))
+    relabel_workers();
   schedule_dispatch();
 }
 
@@ -74,11 +76,17 @@ void job_scheduler_state::keep_ticking() {
     self->delayed_send(self, demand_update_interval, atom::tick::value);
 }
 
+table_queue_reader job_scheduler_state::reader_of(const table_view& view) {
+  return {view, queue, pools_clear_to, specs,
+          store->clock().at(self->clock().now())};
+}
+
 void job_scheduler_state::read_queue(
   const std::function<void(queue_reader&)>& f) {
   auto read = store->read([&](const table_view& view, uint64_t) {
-    table_queue_reader reader{view, queue, pools_clear_to};
+    auto reader = reader_of(view);
     f(reader);
+    ask_other_shards(view, reader.unclear());
   });
   if (!read)
     log::error("{} cannot read its queue: {}", options.group,

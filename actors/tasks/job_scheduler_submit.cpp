@@ -7,6 +7,7 @@
 #include "actors/tasks/job_scheduler.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "planning/format_needs.hpp"
+#include "planning/passing_rights.hpp"
 #include "runtime/event/failed_events.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/flow_start.hpp"
@@ -20,6 +21,7 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
@@ -73,6 +75,8 @@ struct job_scheduler_state::submission {
   proto::Reply reply;
   std::vector<accepted> items;
   std::string owner;
+  /// The running task that submits these.
+  std::optional<task_id> from_task;
   /// Number of commands not answered yet.
   size_t open_parts = 0;
 
@@ -95,6 +99,10 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   auto batch = std::make_shared<submission>();
   batch->promise = self->make_response_promise<proto::Reply>();
   batch->owner = owner_named_by(asked.by());
+  if (!asked.from_task().empty()
+      && expect_format(*store, lasting_changes_format))
+    if (auto id = parse_task_id(asked.from_task()))
+      batch->from_task = id.value();
   std::set<std::string> trees;
   for (auto& x : items)
     if (x)
@@ -203,6 +211,8 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
     auto n = static_cast<size_t>(x.command.submit().items_size());
     if (!batch->owner.empty())
       x.command.set_by(batch->owner);
+    if (auto& from = batch->from_task)
+      *x.command.mutable_submit()->mutable_from_task() = to_ref(*from);
     self->request(replicator, caf::infinite, std::move(x.command))
       .then(
         [this, batch, first = x.first, n](proto::Outcome& outcome) {
@@ -285,6 +295,9 @@ job_scheduler_state::check(const std::string& bytes,
 
 bool job_scheduler_state::may_start_at_once(const checked_spec& x) {
   auto product = x.item.product_number();
+  if (queue.uses_time_limits()
+      && time_limits_in(x.spec.timeouts()).limit != unknown_time)
+    return false;
   return !has_old_binding(x.item) && !is_held_at_first(x.spec)
          && !x.spec.has_split() && !x.spec.has_flow() && x.item.trees().empty()
          && !is_settling() && !queue.awaits_store(product)

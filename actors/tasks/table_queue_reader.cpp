@@ -3,12 +3,12 @@
 
 #include "actors/tasks/table_queue_reader.hpp"
 
+#include "planning/passing_rights.hpp"
 #include "runtime/dispatch/recent_files.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/share_rows.hpp"
-#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -61,7 +61,7 @@ std::vector<uint64_t> table_queue_reader::files_of(const task_id& id) {
   for (auto& tree : files.inputs())
     out.push_back(key_of_files(tree));
   if (auto spec = row->in_run() && !files.inputs().empty()
-                    ? spec_reader{}.read(view_, id)
+                    ? specs_.read(view_, id)
                     : std::nullopt)
     for (auto& input : spec->exec().files().inputs())
       if (!input.job_id().empty())
@@ -70,7 +70,7 @@ std::vector<uint64_t> table_queue_reader::files_of(const task_id& id) {
 }
 
 bool table_queue_reader::has_outputs(const task_id& id) {
-  auto spec = spec_reader{}.read(view_, id);
+  auto spec = specs_.read(view_, id);
   return spec && !spec->exec().files().outputs().empty();
 }
 
@@ -88,6 +88,33 @@ uint32_t table_queue_reader::leased_in(uint32_t product,
 
 resources table_queue_reader::leased_by(uint32_t product) {
   return from_room(get_leased(view_, product).room());
+}
+
+std::vector<leased_task> table_queue_reader::leases_of(uint32_t product) {
+  std::vector<leased_task> out;
+  for (auto& x : get_all_live(view_))
+    if (auto row
+        = x.id.product == product ? get_task(view_, x.id) : std::nullopt)
+      out.push_back({x.id, row->task_class(),
+                     std::chrono::milliseconds{now_ms_ - row->leased_ms()},
+                     time_limits_in(read_rules(view_, x.id, *row).timeouts())});
+  return out;
+}
+
+task_traits table_queue_reader::traits_of(const task_id& id) {
+  auto row = get_task(view_, id);
+  if (!row)
+    return {};
+  auto out = read_traits(view_, id, *row);
+  if (classes_.is_preemptible(row->task_class()))
+    if (auto spec = specs_.read(view_, id))
+      out.can_fill_gaps = can_fill_gaps(view_, id, *row, *spec);
+  return out;
+}
+
+std::string table_queue_reader::python_pool_of(const task_id& id) {
+  auto spec = specs_.read(view_, id);
+  return spec ? python_pool_in(*spec) : std::string{};
 }
 
 bool table_queue_reader::is_leased(const task_id& id) {

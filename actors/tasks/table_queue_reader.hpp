@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/dispatch/dispatcher.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <cstdint>
@@ -25,12 +26,16 @@ using queue_bindings = std::map<uint32_t, uint32_t>;
 class table_queue_reader : public queue_reader {
 public:
   /// @param clear_to Last binding of each product for which that is clear.
+  /// @param now_ms The state time.
   table_queue_reader(const table_view& view, const dispatcher& classes,
-                     const std::map<uint32_t, uint32_t>& clear_to)
+                     const std::map<uint32_t, uint32_t>& clear_to,
+                     spec_reader& specs, int64_t now_ms)
     : view_(view),
       queues_(view),
       classes_(classes),
-      clear_to_(clear_to) {
+      clear_to_(clear_to),
+      specs_(specs),
+      now_ms_(now_ms) {
     // nop
   }
 
@@ -41,6 +46,12 @@ public:
   uint32_t leased_in(uint32_t product, const std::string& pool) override;
 
   resources leased_by(uint32_t product) override;
+
+  std::vector<leased_task> leases_of(uint32_t product) override;
+
+  task_traits traits_of(const task_id& id) override;
+
+  std::string python_pool_of(const task_id& id) override;
 
   bool is_leased(const task_id& id) override;
 
@@ -69,6 +80,10 @@ private:
   const dispatcher& classes_;
 
   const std::map<uint32_t, uint32_t>& clear_to_;
+
+  spec_reader& specs_;
+
+  int64_t now_ms_;
 
   queue_bindings unclear_;
 

@@ -19,6 +19,9 @@ namespace {
 constexpr uint32_t max_picks_per_turn = 64;
 constexpr uint32_t turns_per_cluster = 16;
 
+/// Number of lanes in which one round looks for tasks that fit into gaps.
+constexpr size_t max_backfilled_lanes = 100;
+
 } // namespace
 
 size_t count_ahead(queue_reader& queue, uint32_t product, uint32_t task_class,
@@ -40,14 +43,24 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
                               const std::vector<std::string>& labels,
                               resources size,
                               const std::vector<pool_limit>& pools) {
-  auto [i, added] = classes_.try_emplace(task_class);
-  if (!added)
-    return;
+  if (!known_class(task_class))
+    classes_[task_class] = {&shape_of(kind, labels, size, std::nullopt), pools};
+}
+
+dispatcher::task_shape&
+dispatcher::shape_of(const std::string& kind,
+                     const std::vector<std::string>& labels, resources size,
+                     const std::optional<std::string>& group) {
+  size.slots = std::max(size.slots, 1u);
+  auto [i, added] = shapes_.try_emplace({kind, labels, size, group});
   auto& x = i->second;
-  x.at.task_class = task_class;
+  if (!added)
+    return x;
+  x.number = static_cast<uint32_t>(shapes_.size());
   x.kind = kind;
   x.size = size;
-  x.size.slots = std::max(size.slots, 1u);
+  x.is_foreign = group.has_value();
+  has_large_shapes_ |= !size.is_plain();
   // Clusters without such classes do not pay for these orders.
   if (auto n = static_cast<size_t>(size.scarcest()) + 1; n > orders_) {
     orders_ = n;
@@ -56,7 +69,7 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
   }
   x.labels = labels;
   x.is_private_queue = has_queue_label(labels);
-  x.pools = pools;
+  x.is_preemptible = std::ranges::count(labels, preempts_label) > 0;
   for (auto& label : labels) {
     if (auto rule = parse_class_rule(label); rule)
       x.rules.push_back(std::move(rule.value()));
@@ -70,10 +83,14 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
     if (label.starts_with(node_label_prefix)
         || label.starts_with(other_node_prefix))
       label_with_node_name(label.substr(label.find('=') + 1));
+  return x;
 }
 
 void dispatcher::set_limits(limits_by_product xs) {
   shares_.set_limits(std::move(xs));
+  line_.wake(wakeups_.over_cap);
+  for (auto* x : line_.ready_products())
+    wakeups_.freed.insert(x->number);
 }
 
 void dispatcher::hear_end(uint32_t product, bool was_short) {
@@ -84,55 +101,77 @@ void dispatcher::hear_end(uint32_t product, bool was_short) {
 
 std::optional<worker_key> dispatcher::claim(uint32_t task_class) {
   auto i = classes_.find(task_class);
-  if (i == classes_.end())
+  if (i == classes_.end() || !i->second.pools.empty())
     return std::nullopt;
+  auto& x = *i->second.shape;
   // A new task must not take a worker that a waiting task could use.
-  auto* worker
-    = i->second.pools.empty() ? best_worker(i->second, true) : nullptr;
-  if (!worker || (worker->news.is_shared && !i->second.size.is_plain()))
+  auto* worker = best_worker(x, x.is_packed(), true);
+  if (!worker || (worker->news.is_shared && !x.size.is_plain()))
     return std::nullopt;
-  reserve(*worker, i->second.size);
+  reserve(*worker, x.size);
   return worker->key;
 }
 
 void dispatcher::claim_settled(uint32_t task_class, const worker_key& worker,
                                bool granted) {
   if (auto i = classes_.find(task_class); i != classes_.end())
-    release(worker, i->second.size, granted);
+    release(worker, i->second.shape->size, granted);
 }
 
-bool dispatcher::serve(queue_reader& queue, class_state& x, size_t limit) {
-  auto* worker = best_worker(x, false);
-  auto product = x.at.rank.product;
-  if (!worker) {
-    wait_for_cap(queue, x, product);
-    return false;
+void dispatcher::serve(queue_reader& queue, lane& x, size_t limit) {
+  auto& first = **x.queues.begin();
+  auto task = head_of(queue, first);
+  // Another queue may have an earlier task.
+  if (!task
+      || (line_.sort(first)
+          && (line_.next() != &x || *x.queues.begin() != &first)))
+    return;
+  if (auto why = check_quotas(queue, *task)) {
+    if (!why->is_reserved || !backfill(queue, *task))
+      set_aside(first, *why);
+    return;
   }
-  if (set_aside(queue, x, product))
-    return true;
-  if (x.is_foreign()) {
-    auto is_own = [](const turn& y) {
-      return y.task_class < dispatching::first_foreign_class;
-    };
-    if (std::none_of(turns_.upper_bound(x.at), turns_.end(), is_own))
-      return false; // No task of this shard could take the capacity.
-    hold_back_or_skip(x, product, *worker);
-    return true;
+  if (x.shape->is_foreign)
+    return serve_foreign(*task);
+  auto where = find_place(queue, *task);
+  if (!where.on)
+    return serve_blocked(queue, *task);
+  if (x.shape->is_private_queue || !defer(queue, *task, where)) {
+    pick_shortest(queue, *task, where);
+    pick_more(queue, first, limit);
   }
-  auto& place = x.ready.at(product);
-  auto found = next_waiting(queue, x.at.task_class, product, place);
-  if (!found) {
-    drop_product(x, product);
-    return true;
+}
+
+void dispatcher::serve_blocked(queue_reader& queue, const queued_task& task) {
+  auto& x = *task.queue;
+  if (!x.shape->is_private_queue
+      && (round_.blocked.empty() || round_.blocked.back().queue != &x))
+    round_.blocked.push_back(task);
+  if (!has_gap(*x.shape) || round_.skipped.size() >= max_backfilled_lanes)
+    return block(*x.shape);
+  if (backfill(queue, task))
+    return;
+  if (x.shape->lanes.size() > 1)
+    skip(*x.in);
+  else
+    block(*x.shape);
+}
+
+void dispatcher::serve_reserved(queue_reader& queue, size_t limit,
+                                bool yields) {
+  uint64_t last = 0; // A pick may end any reservation.
+  for (auto i = reservations_.begin();
+       i != reservations_.end() && to_lease_.size() < limit;
+       i = reservations_.upper_bound(last)) {
+    last = i->first;
+    auto task = i->second.task;
+    auto where = in_flight(task.id()) ? placement{} : admit(queue, task);
+    if (!where.on)
+      continue;
+    auto first = first_admitted(queue, *task.queue->in->product);
+    if (!yields || !first || first->at.priority <= task.at.priority)
+      pick_one(queue, task, where);
   }
-  // Another class may have an earlier task.
-  if (place.after != x.at.after && has_several_classes(product))
-    return true;
-  if (x.is_private_queue || !defer(queue, x, product, *found, *worker)) {
-    pick_one(queue, x, product, *found, worker);
-    pick_more(queue, x, product, limit);
-  }
-  return true;
 }
 
 bool dispatcher::is_quick(uint32_t product) const {
@@ -140,73 +179,97 @@ bool dispatcher::is_quick(uint32_t product) const {
   return at && now_ - *at < std::chrono::seconds{1};
 }
 
-bool dispatcher::defer(queue_reader& queue, class_state& x, uint32_t product,
-                       const queue_position& at, worker_state& worker) {
-  auto& own = shares_.of(product);
+bool dispatcher::defer(queue_reader& queue, const queued_task& task,
+                       placement where) {
+  auto& x = *task.queue;
+  auto& worker = *where.on;
   // The worker is only prefetching, which is meant for short tasks. A long task
   // would later exceed its product's share. The offer is held back, because
   // short tasks would otherwise hide the worker's free slots from this product.
-  if (x.size.is_plain() && x.saved.on != &worker && worker.room.idle.slots == 0
-      && own.held.slots > 0 && !is_quick(product)) {
-    hold_back(worker, product, x.size);
+  if (!where.is_reserved && worker.room.idle.slots == 0
+      && shares_.of(x.product).held.slots > 0 && !is_quick(x.product)) {
+    hold_back(worker, x.product, x.shape->size);
     return true;
   }
-  if (shares_.is_capped(product)) {
-    // Leases count against a cap until their ends are durable, even on workers
-    // that have stopped reporting.
-    if (exceeded_cap(shares_.limits_of(product),
-                     queue.leased_by(product) + own.picked, x.size)) {
-      hold_back_or_skip(x, product, worker);
+  if (shares_.is_capped(x.product)) {
+    if (!leases_admit(queue, x)) {
+      hold_back_or_skip(*x.in, worker);
       return true;
     }
     renew_hold_back(worker);
   }
-  if (x.saved.on != &worker && reserve_for_overtaken(queue, worker, product))
-    return true;
-  if (!yields_to_larger_task(product, x.size, at))
-    return false;
-  skip(x, product);
-  return true;
+  return !reservation_of(task) && reserve_for_overtaken(worker, x.product);
 }
 
-void dispatcher::pick_one(queue_reader& queue, class_state& x, uint32_t product,
-                          const queue_position& at, worker_state* worker) {
-  x.ready.at(product).after = at;
-  shares_.pick(product, x.charge());
-  if (!x.is_private_queue)
-    shares_.count_served(product);
-  count_picked(x, product, true);
-  task_id id{product, at.binding, at.sequence};
-  promotions_.picked(id, x.at.task_class, now_);
+void dispatcher::pick_one(queue_reader& queue, const queued_task& task,
+                          placement where) {
+  auto& x = *task.queue;
+  auto& shape = *x.shape;
+  auto id = task.id();
+  if (x.after == dispatching::just_before(task.at)) {
+    x.after = task.at;
+    promotions_.picked(id, x.task_class, now_);
+  }
+  if (x.ahead
+      && std::erase_if(x.ahead->tasks, [&](auto& y) { return y.at == task.at; })
+           > 0
+      && x.ahead->tasks.empty())
+    x.ahead.reset();
+  shares_.pick(x.product, shape.charge());
+  if (!shape.is_private_queue)
+    shares_.count_served(x.product);
+  for (auto& place : x.pools)
+    ++place.pool->picked;
   auto avoided = queue.failed_on(id);
-  if (auto* other = avoided.empty() ? nullptr : best_worker(x, false, avoided))
-    worker = other;
-  worker = nearest_worker(queue, x, id, worker, avoided);
-  reserve(*worker, x.size);
-  COPPICE_ASSERT(!in_flight(id));
-  flights_.emplace(id, flight{x.at.task_class, at, worker->key});
-  if (!bid(x, *worker, id))
-    to_lease_.push_back({id, x.at.task_class, worker->key});
+  auto* worker = where.on;
+  if (std::ranges::count(avoided, worker->key.node) > 0)
+    if (auto* other = best_worker(shape, shape.is_packed(), false, avoided))
+      worker = other;
+  // A task must use the capacity that was reserved for it.
+  if (auto* own = reservation_of(task); !own || own->on != worker)
+    worker = nearest_worker(queue, shape, id, worker, avoided);
+  auto fills_gap = where.fills_gap && worker == where.on;
+  auto [i, is_new] = flights_.emplace(id, flight{&x, task.at, worker->key});
+  COPPICE_ASSERT(is_new);
+  if (task.traits && (fills_gap || task.traits->limit != unknown_time)) {
+    auto end
+      = task.traits->latest_end(now_, running_.stop_timeout_on(worker->key));
+    running_.picked(worker->key, i->second.attempt.emplace(running_attempt{
+                                   id, shape.size, end, fills_gap}));
+  }
+  if (where.is_reserved && worker == where.on)
+    end_displaced_reservations(task, *worker);
+  reserve(*worker, shape.size);
+  if (!bid(task, *worker))
+    to_lease_.push_back({id, x.task_class, worker->key, fills_gap});
 }
 
-void dispatcher::pick_more(queue_reader& queue, class_state& x,
-                           uint32_t product, size_t limit) {
-  if (!shares_.of(product).short_task_ended_at || !x.size.is_plain()
-      || !x.pools.empty() || shares_.is_capped(product)
-      || has_several_classes(product))
+void dispatcher::pick_more(queue_reader& queue, task_queue& x, size_t limit) {
+  if (!shares_.of(x.product).short_task_ended_at || !x.shape->size.is_plain()
+      || !x.pools.empty() || shares_.is_capped(x.product)
+      || x.in->queues.size() > 1 || x.in->product->ready_lanes.size() > 1)
     return;
   auto max_picks
     = std::min(max_picks_per_turn, capacity_.slots / turns_per_cluster);
   for (uint32_t n = 1; n < max_picks && to_lease_.size() < limit; ++n) {
-    auto* worker = best_worker(x, false);
+    auto* worker = best_worker(*x.shape, false);
     if (!worker || worker->room.idle.slots == 0)
       return;
-    auto found
-      = next_waiting(queue, x.at.task_class, product, x.ready.at(product));
+    auto found = next_waiting(queue, x, x.after);
     if (!found)
-      return drop_product(x, product);
-    pick_one(queue, x, product, *found, worker);
+      return line_.drop(x);
+    pick_one(queue, {&x, *found}, {worker});
   }
+}
+
+void dispatcher::unblock() {
+  for (auto* x : round_.blocked_shapes)
+    line_.set_phase(*x, task_shape::phase::active);
+  for (auto* x : round_.skipped)
+    line_.resume(*x);
+  round_.blocked_shapes.clear();
+  round_.skipped.clear();
+  round_.blocked.clear();
 }
 
 void dispatcher::end_round() {
@@ -218,38 +281,33 @@ void dispatcher::end_round() {
     worker->left.size = {};
     relist(*worker);
   }
-  for (auto& x : std::exchange(round_.skipped, {}))
-    add_product(*x.in, x.product, x.after);
-  round_.blocked.clear();
+  unblock();
+  if (std::exchange(round_.has_changed_turn, false))
+    last_reserving_product_ = 0;
   overtaking_product_ = 0;
 }
 
 std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
                                                    size_t limit) {
   ++rounds_;
+  round_.leases.clear();
   forget_old_demands();
-  advance_products(queue);
+  refresh_line(queue);
   reconcile_reservations(queue);
-  // During a round, a class only moves backward in `turns_`, so the blocked
-  // classes stay in front.
+  serve_reserved(queue, limit, true);
   while (to_lease_.size() < limit) {
-    auto next = round_.blocked.empty()
-                  ? turns_.begin()
-                  : turns_.upper_bound(round_.blocked.back()->at);
-    if (next == turns_.end())
-      break;
-    auto& x = classes_.at(next->task_class);
-    auto was = x.at;
-    take_turn(x);
-    if (x.at != was)
-      continue;
-    auto savings = reserving_classes_.size();
-    if (!serve(queue, x, limit) && !override_reservation(queue, x)) {
-      try_to_reserve(queue, x, overtaking_product_);
-      round_.blocked.push_back(&x);
+    auto* next = line_.next();
+    if (next) {
+      serve(queue, *next, limit);
+    } else {
+      serve_reserved(queue, limit, false);
+      if (!round_.has_released)
+        reserve_for_blocked();
     }
-    if (reserving_classes_.size() < savings)
-      round_.blocked.clear(); // An ended reservation has freed capacity.
+    if (std::exchange(round_.has_released, false))
+      unblock();
+    else if (!next)
+      break;
   }
   end_round();
   auto result = std::exchange(to_lease_, {});
@@ -263,32 +321,41 @@ bool dispatcher::settled(const task_id& id, bool granted) {
   if (node.empty())
     return false;
   auto& x = node.mapped();
-  auto& task_class = classes_.at(x.task_class);
+  auto& shape = *x.queue->shape;
   auto& worker = workers_.at(x.worker);
-  COPPICE_ASSERT(worker.reserved.covers(task_class.size));
+  COPPICE_ASSERT(worker.reserved.covers(shape.size));
   if (x.saving != 0) {
-    std::erase(worker.served, saving{x.saving, task_class.size});
+    std::erase_if(worker.served, [&](auto& y) { return y.number == x.saving; });
     workers_to_notify_.insert(x.worker);
   }
-  release(x.worker, task_class.size, granted);
-  if (granted)
-    task_class.stuck = 0;
-  shares_.settle(id.product, task_class.charge(),
-                 granted ? &x.worker : nullptr);
-  count_picked(task_class, id.product, false);
+  if (x.attempt)
+    running_.settled(x.worker, id, granted);
+  release(x.worker, shape.size, granted);
+  if (granted && shape.reservation == 0)
+    shape.stuck = 0;
+  shares_.settle(id.product, shape.charge(), granted ? &x.worker : nullptr);
+  for (auto& place : x.queue->pools)
+    --place.pool->picked;
   promotions_.settled(id);
   if (!granted)
-    mark_ready(id.product, x.task_class, x.position);
+    mark_ready(id.product, x.queue->task_class, x.position);
   if (x.moved_to)
     mark_ready(id.product, x.moved_to->first, x.moved_to->second);
-  return x.moved_to || !task_class.pools.empty()
-         || shares_.is_capped(id.product);
+  auto has_quota = !x.queue->pools.empty() || shares_.is_capped(id.product);
+  if (has_quota)
+    lease_ended(id.product);
+  return x.moved_to || has_quota;
 }
 
 // -- properties ---------------------------------------------------------------
 
 bool dispatcher::known_class(uint32_t task_class) const {
   return classes_.count(task_class) > 0;
+}
+
+bool dispatcher::is_preemptible(uint32_t task_class) const {
+  auto i = classes_.find(task_class);
+  return i != classes_.end() && i->second.shape->is_preemptible;
 }
 
 bool dispatcher::in_flight(const task_id& id) const {
@@ -300,7 +367,7 @@ size_t dispatcher::in_flight() const {
 }
 
 size_t dispatcher::ready_pairs() const {
-  return ready_.size();
+  return line_.queues();
 }
 
 } // namespace coppice

@@ -6,15 +6,20 @@
 #include "proto/cluster.pb.h"
 #include "runtime/dispatch/dispatcher_state.hpp"
 #include "runtime/dispatch/promotion_book.hpp"
+#include "runtime/dispatch/running_book.hpp"
+#include "runtime/dispatch/start_forecast.hpp"
+#include "runtime/dispatch/waiting_line.hpp"
 #include "runtime/dispatch/why_waiting.hpp"
 #include "runtime/share/move_plan.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -36,10 +41,10 @@ namespace coppice {
 /// A task goes to a node on which it has failed only if it fits on no other.
 /// Among idle workers, it prefers the one that has cached most of its files.
 ///
-/// Large tasks cannot starve: a class that is overtaken gets a reservation
-/// (`saving`), as in EASY backfilling (D. Lifka, The ANL/IBM SP Scheduling
-/// System, 1995). Reserved capacity is idle, so only a few classes have a
-/// reservation at a time. Workers pass the reservations on to the other shards.
+/// The first task in line that does not fit gets a reservation: in its pools,
+/// below its product's caps (together, its *quotas*), and then on a worker.
+/// `reservation_plan.hpp` decides which tasks may pass it. Workers pass the
+/// reservations on to the other shards.
 ///
 /// All shards see the same free capacity. So a pick of more than a single slot
 /// on a shared worker is first a *bid*: it joins the worker's queue of
@@ -54,6 +59,8 @@ public:
     task_id id;
     uint32_t task_class = 0;
     worker_key worker;
+    /// See `running_attempt`.
+    bool fills_gap = false;
 
     bool operator==(const pick&) const = default;
   };
@@ -117,12 +124,18 @@ public:
   /// the assignments that were sent. The worker need not have an offer.
   void hear_holdings(const worker_key& worker, holdings held);
 
+  /// Records what a pull reports about running attempts. Call it before
+  /// `offer`.
+  void hear_running(const worker_key& worker,
+                    std::optional<running_report> report,
+                    assignment_progress progress);
+
   /// Records which files *worker* has cached, and for which products it has
   /// outputs that wait for space in the store.
   void hear_files(const worker_key& worker, const proto::Pull& x);
 
-  /// Forgets what `hear_files` has recorded for *worker*.
-  void forget_files(const worker_key& worker);
+  /// Forgets what `hear_running` and `hear_files` have recorded for *worker*.
+  void forget_reports(const worker_key& worker);
 
   /// Records that a task of *product* has ended on its worker.
   void hear_end(uint32_t product, bool was_short);
@@ -170,7 +183,7 @@ public:
 
   /// Returns the attempts to preempt for the waiting tasks of any shard.
   std::vector<attempt_key> make_room(queue_reader& queue,
-                                     const std::vector<movable>& attempts);
+                                     std::vector<movable> attempts);
 
   // -- properties -------------------------------------------------------------
 
@@ -184,7 +197,13 @@ public:
 
   /// Returns whether tasks may be waiting in any shard.
   bool has_waiting() const {
-    return !turns_.empty();
+    return line_.queues() > 0;
+  }
+
+  /// Returns whether time limits affect placement, because some class needs
+  /// more than a slot. A task with a limit must then not use `claim`.
+  bool uses_time_limits() const {
+    return has_large_shapes_;
   }
 
   /// Returns whether *task_class* has been defined.
@@ -192,6 +211,9 @@ public:
 
   /// Returns whether tasks of *task_class* have pools.
   bool has_pools(uint32_t task_class) const;
+
+  /// Returns whether tasks of *task_class* are preemptible.
+  bool is_preemptible(uint32_t task_class) const;
 
   /// Returns whether a worker like this could run tasks of *task_class* if all
   /// its slots were free.
@@ -220,15 +242,16 @@ public:
   /// Returns why tasks of *task_class* are not running.
   why_waiting explain(uint32_t task_class) const;
 
-  /// Returns whether a task must wait so that a larger task ahead of it, of the
-  /// same product, can start within the product's cap.
-  bool yields_to_larger_task(uint32_t product, const resources& size,
-                             const queue_position& at) const;
+  /// Returns what is reserved for and against a queued task, and when it
+  /// starts.
+  start_forecast forecast(queue_reader& queue, uint32_t product,
+                          uint32_t task_class, const queue_position& at);
 
-  /// Returns a full pool that keeps tasks of *product* in *task_class* from
-  /// running, if there is one.
-  std::optional<pool_limit> full_pool(queue_reader& queue, uint32_t product,
-                                      uint32_t task_class) const;
+  /// Describes each product with ready queues in one line, for operators.
+  std::vector<std::string> describe_waiting() const;
+
+  /// Describes each reservation of this shard in one line, for operators.
+  std::vector<std::string> describe_reservations() const;
 
   /// Returns whether a worker holds many outputs of *product* for which the
   /// store has no space. The product's tasks with outputs then wait, as they
@@ -238,9 +261,15 @@ public:
 private:
   // -- member types -----------------------------------------------------------
 
-  using ready_product = dispatching::ready_product;
-  using turn = dispatching::turn;
-  using class_state = dispatching::class_state;
+  using task_shape = dispatching::task_shape;
+  using task_queue = dispatching::task_queue;
+  using queued_task = dispatching::queued_task;
+  using lane = dispatching::lane;
+  using product_state = dispatching::product_state;
+  using task_reservation = dispatching::task_reservation;
+  using placement = dispatching::placement;
+  using quota_refusal = dispatching::quota_refusal;
+  using ms = std::chrono::milliseconds;
   using most_free = dispatching::most_free;
   using profile = dispatching::profile;
   using profile_key = dispatching::profile_key;
@@ -270,87 +299,198 @@ private:
   /// of its profile if it has a free slot.
   void relist(worker_state& x);
 
-  /// Returns the worker for the next task of *x*, or null if it fits on none.
-  /// @param only_unwanted Leave out workers that ready classes could use.
+  /// Returns the emptiest worker with unreserved resources for *x*, or null.
+  /// @param packs Return the fullest instead.
+  /// @param only_unwanted Leave out workers that waiting tasks could use.
   /// @param avoided Nodes to leave out.
-  worker_state* best_worker(const class_state& x, bool only_unwanted,
+  worker_state* best_worker(const task_shape& x, bool packs,
+                            bool only_unwanted = false,
                             const std::vector<std::string>& avoided = {}) const;
+
+  /// Returns whether *worker* matches *x* and is large enough.
+  static bool may_reserve_on(const task_shape& x, const worker_state& worker);
+
+  /// Returns whether any worker matches *x* and is large enough.
+  bool is_runnable(task_shape& x) const;
+
+  timeline timeline_of(const worker_state& x) const;
 
   void reserve(worker_state& x, const resources& size);
 
   void release(const worker_key& worker, const resources& size, bool granted);
 
   /// Explains why a class waits although workers match it.
-  void explain_capacity(const class_state& x, why_waiting& out) const;
+  void explain_capacity(const task_shape& x, why_waiting& out) const;
 
   // -- files (dispatcher_files.cpp) -------------------------------------------
 
   /// Returns the worker that has cached most of a task's files, among *best*
   /// and the idle workers that are equally suitable.
-  worker_state* nearest_worker(queue_reader& queue, const class_state& x,
+  worker_state* nearest_worker(queue_reader& queue, const task_shape& x,
                                const task_id& id, worker_state* best,
                                const std::vector<std::string>& avoided);
 
-  /// Returns whether the next task of *product* in *x* must wait for the store.
-  bool waits_for_store(queue_reader& queue, class_state& x, uint32_t product);
+  // -- reservations on workers (dispatcher_reservations.cpp) ------------------
 
-  // -- reservations (dispatcher_savings.cpp) ----------------------------------
+  /// Returns the reservation of *task*; null if it has none.
+  task_reservation* reservation_of(const queued_task& task);
 
-  /// Returns whether one more class may get a reservation.
-  bool can_add_reservation() const;
+  static ms start_of(const task_reservation& x);
 
-  /// Returns whether fairness entitles a task of *x* and *product* to a
-  /// reservation.
-  /// @param overtaker The product of a task that overtakes it; 0 if none does.
-  bool deserves_reservation(const class_state& x, uint32_t product,
-                            uint32_t overtaker) const;
+  /// Returns whether one more task of *x* may get a reservation.
+  bool can_add_reservation(const task_shape& x) const;
 
-  /// Gives a reservation to a class that fits on no worker, if
-  /// `deserves_reservation` holds. Returns whether it did.
-  bool try_to_reserve(queue_reader& queue, class_state& x, uint32_t overtaker);
+  /// Gives *task* the reservation of a lower priority of its product, if any.
+  bool take_over_reservation(const queued_task& task);
 
-  /// Gives a reservation to the first blocked class that a start on *worker*
-  /// would overtake. Returns whether it did.
-  bool reserve_for_overtaken(queue_reader& queue, const worker_state& worker,
-                             uint32_t overtaker);
+  /// Ends the reservations of lower priorities that *task* delays on *worker*.
+  /// Its product has then had its turn, and cannot keep the worker for ever.
+  void end_displaced_reservations(const queued_task& task,
+                                  worker_state& worker);
 
-  /// Ends a reservation that blocks a task of *x*, if that task has a higher
-  /// priority in the same product. Returns whether it did.
-  bool override_reservation(queue_reader& queue, class_state& x);
+  /// Gives a blocked task a reservation, if one is available.
+  bool try_to_reserve(const queued_task& task);
 
-  /// Drops the reservations that no task waits for, and moves stuck ones to
-  /// another worker.
+  /// Gives a reservation to the first blocked task that a task of *overtaker*
+  /// would overtake on *worker*. Returns whether it did.
+  bool reserve_for_overtaken(const worker_state& worker, uint32_t overtaker);
+
+  /// Returns whether a blocked task gets a reservation although no task of this
+  /// round has overtaken it.
+  bool reserves_at_once(const queued_task& task) const;
+
+  void reserve_for_blocked();
+
+  /// Drops the reservations that no task can use, and moves the others if they
+  /// are stuck or another worker is free earlier.
   void reconcile_reservations(queue_reader& queue);
 
-  /// Returns whether the reservation of *x* has waited too long, or its worker
-  /// has become unsuitable.
-  bool is_stuck(const class_state& x) const;
+  bool is_obsolete(queue_reader& queue, task_reservation& x);
+
+  /// Returns whether *x* has waited too long for an unknown start time.
+  bool is_stuck(task_reservation& x) const;
+
+  void restart_stuck_limits(task_reservation& x) const;
+
+  void move_if_earlier(const task_reservation& x,
+                       const std::set<worker_key>& changed);
+
+  /// Returns up to *n* workers after *after* on which *x* could reserve.
+  std::vector<worker_state*> sites_for(const task_shape& x,
+                                       const worker_key& after, size_t n);
+
+  /// Returns where and when *task* is certain to fit first; null without
+  /// *sites*.
+  std::pair<worker_state*, ms>
+  best_site(const queued_task& task,
+            const std::vector<worker_state*>& sites) const;
+
+  void begin_reservation(const queued_task& task, worker_state& on);
+
+  void end_reservation(const task_reservation& x);
+
+  /// Replaces the reservations of all shards on a worker.
+  void set_line(worker_state& x, std::vector<saving> line);
+
+  // -- bids (dispatcher_bids.cpp) ---------------------------------------------
 
   /// Asks a shared worker to confirm a pick, unless the pick needs no
-  /// confirmation.
-  /// @returns Whether the pick must wait for the answer.
-  bool bid(class_state& x, worker_state& worker, const task_id& id);
+  /// confirmation. Returns whether the pick must wait for the answer.
+  bool bid(const queued_task& task, worker_state& worker);
 
-  /// Accepts or rejects the bids that appear in *line*, the queue of
-  /// reservations that a worker has reported.
+  /// Accepts or rejects the bids in the *line* that a worker has reported.
   void decide_bids(worker_state& x, const std::vector<saving>& line);
 
-  /// Returns whether *worker* matches *x* and is large enough for a
-  /// reservation.
-  static bool may_reserve_on(const class_state& x, const worker_state& worker);
+  bool wins_bid(const worker_state& x, const queued_task& task,
+                std::vector<saving> ahead);
 
-  /// Returns the worker on which a task of *x* is closest to fitting, among the
-  /// first *n* suitable workers after *after*; null if there is none.
-  worker_state* worker_to_reserve_on(class_state& x, const worker_key& after,
-                                     int n);
+  // -- pools and caps (dispatcher_quotas.cpp) ---------------------------------
 
-  void begin_reservation(class_state& x, worker_state& on);
+  std::optional<quota_refusal> check_pools(queue_reader& queue,
+                                           queued_task& task);
 
-  /// Ends the reservation of *x*, if it has one.
-  /// @param picked The worker for which a task of *x* was picked, if any.
-  /// @returns The number of the reservation if it was on that worker, else 0.
-  uint64_t end_reservation(class_state& x,
-                           const worker_state* picked = nullptr);
+  /// Checks the pools of *task*, and then the caps of its product.
+  std::optional<quota_refusal> check_quotas(queue_reader& queue,
+                                            queued_task& task);
+
+  /// Returns whether *x* stays within the caps by the durable leases. These
+  /// include ended attempts, and those on workers that have stopped reporting.
+  bool leases_admit(queue_reader& queue, const task_queue& x) const;
+
+  /// Returns the first task of *x* in this shard that its pools admit.
+  std::optional<queued_task> first_admitted(queue_reader& queue,
+                                            product_state& x);
+
+  /// Returns whether *task* may pass *first* in *pool*, or below the caps if
+  /// that is null.
+  bool may_pass(queue_reader& queue, queued_task& task,
+                const queued_task& first, dispatching::pool_state* pool);
+
+  /// Returns how *x* sees *pool*, or the caps if that is null, without ends.
+  timeline quota_for(queue_reader& queue, const task_queue& x,
+                     const dispatching::pool_state* pool) const;
+
+  /// Like `quota_for`, with the attempts that use the quota.
+  timeline quota_timeline(queue_reader& queue, const task_queue& x,
+                          const dispatching::pool_state* pool);
+
+  /// Returns when the pools of *x* are certain to have a place.
+  ms pools_free_at(queue_reader& queue, const task_queue& x);
+
+  /// Likewise for its pools and caps.
+  ms quotas_free_at(queue_reader& queue, const task_queue& x);
+
+  /// Parks *x*, or suspends its lane, until the quota may admit it.
+  void set_aside(task_queue& x, const quota_refusal& why);
+
+  /// Puts back what has waited for the quotas of *x*, and may fit.
+  void reopen_quotas(queue_reader& queue, product_state& x);
+
+  // -- passing reservations (dispatcher_backfill.cpp) -------------------------
+
+  static const task_traits& traits_of(queue_reader& queue, queued_task& task);
+
+  /// Describes *task*, whose traits count only if they were read.
+  passing_task as_passing(const queued_task& task, ms stop_timeout) const;
+
+  /// Returns whether *x* would fit on *worker* if nothing were reserved.
+  bool fits_gap(const task_shape& x, const worker_state& worker) const;
+
+  bool has_gap(const task_shape& x) const;
+
+  placement place_in_gap(queue_reader& queue, queued_task& task,
+                         worker_state& worker);
+
+  /// Returns the best worker for *task*, regardless of quotas.
+  placement find_place(queue_reader& queue, queued_task& task);
+
+  /// Returns where *task* can start at once, if its quotas admit it.
+  placement admit(queue_reader& queue, queued_task& task);
+
+  std::shared_ptr<dispatching::lookahead> look_ahead(queue_reader& queue,
+                                                     task_queue& x);
+
+  /// Returns the first task in the lookahead of *x* that can start, and is
+  /// better than *best*; otherwise *best*.
+  std::optional<queued_task> best_candidate(queue_reader& queue, task_queue& x,
+                                            std::optional<queued_task> best);
+
+  /// Starts a task from behind *first*, which a reservation keeps waiting.
+  /// Returns whether anything has changed.
+  bool backfill(queue_reader& queue, const queued_task& first);
+
+  /// Picks *task*. If it overtakes a reservation, picks the shortest task of
+  /// its product that can start instead.
+  void pick_shortest(queue_reader& queue, queued_task& task, placement where);
+
+  // -- forecasts (start_forecast.cpp) -----------------------------------------
+
+  /// Returns whether no earlier task waits for the quotas or workers of *task*.
+  bool is_first_in_line(queue_reader& queue, const queued_task& task);
+
+  /// See `start_forecast::passing_limit`.
+  std::optional<std::chrono::seconds> longest_passing_limit(queue_reader& queue,
+                                                            queued_task task);
 
   // -- other shards (dispatcher_rivals.cpp) -----------------------------------
 
@@ -358,13 +498,15 @@ private:
 
   void forget_old_demands();
 
+  /// Leaves capacity to a task of another shard whose turn it is.
+  void serve_foreign(const queued_task& task);
+
   /// Keeps *size* on *worker* free for this round, and charges it to *product*.
   void hold_back(worker_state& worker, uint32_t product, const resources& size);
 
   /// Calls `hold_back` for a task that is expected to take the capacity soon.
   /// Otherwise skips the product for this round.
-  void hold_back_or_skip(class_state& x, uint32_t product,
-                         worker_state& worker);
+  void hold_back_or_skip(lane& x, worker_state& worker);
 
   /// Restarts the timeout for held-back capacity on *x*, because a task has
   /// come to use the worker.
@@ -372,117 +514,119 @@ private:
 
   // -- preemption (dispatcher_moves.cpp) --------------------------------------
 
-  /// Returns whether attempts on *worker* are being preempted for a class other
+  /// Marks the fillers that keep a task from starting as leaving, and returns
+  /// those that were not leaving yet.
+  std::vector<attempt_key> evict_fillers(std::vector<movable>& attempts) const;
+
+  std::vector<unmet_demand> unmet_demands(queue_reader& queue);
+
+  /// See `capacity_finder`.
+  std::optional<resources> capacity_for(const unmet_demand& x,
+                                        const worker_key& worker) const;
+
+  /// Returns whether attempts on *worker* are being preempted for a shape other
   /// than *x*.
-  bool is_preempted_for_other(const class_state& x,
+  bool is_preempted_for_other(const task_shape& x,
                               const worker_state& worker) const;
 
   /// Keeps other tasks of this shard from taking the capacity that preemption
   /// frees for *wanted*.
-  void protect(const class_state& wanted, worker_state& worker);
+  void protect(const task_shape& wanted, worker_state& worker);
 
   /// Protects the capacity that another shard frees by preemption.
   void protect(const proto::Demand::Clearing& x);
 
   // -- turns (dispatcher_turns.cpp) -------------------------------------------
 
-  /// Returns the product that is next in fair-share order in a ready class.
-  uint32_t next_product(class_state& x);
-
-  /// Excludes a product of a class from scheduling if one of its pools or the
-  /// store is full, or a cap is reached. Returns whether it did.
-  bool set_aside(queue_reader& queue, class_state& x, uint32_t product);
-
-  /// Returns whether the next task of *product* in *x* would start if enough
-  /// resources became free.
-  bool lacks_only_resources(queue_reader& queue, class_state& x,
-                            uint32_t product);
-
-  /// Reserves capacity below the caps of *product* for its next task in *x*,
-  /// which cannot start in this round.
-  void wait_for_cap(queue_reader& queue, class_state& x, uint32_t product);
-
-  /// Leaves a product of a class out of this round.
-  void skip(class_state& x, uint32_t product);
-
-  /// Adds a product to those that may have waiting tasks in a class.
-  void add_product(class_state& x, uint32_t product,
-                   const std::optional<queue_position>& after);
-
-  /// Counts a pick in the pools of its class, or removes it once it is settled.
-  void count_picked(const class_state& x, uint32_t product, bool picked);
-
-  /// Updates the position of a ready class in `turns_`.
-  void take_turn(class_state& x);
-
-  void drop_product(class_state& x, uint32_t product);
-
-  /// Re-ranks the products whose allocation may have shrunk.
-  void advance_products(queue_reader& queue);
-
-  /// Returns the rank of the next task of *product* in *x*.
-  share_book::rank rank_in(const class_state& x, uint32_t product) const;
-
-  /// Like `rank_in`, but returns `nullopt` unless that task is promoted.
-  std::optional<share_book::rank> promoted_rank(const class_state& x,
-                                                uint32_t product) const;
-
-  /// Returns the first waiting task of *product* that lacks only resources,
-  /// unless that task is in another shard or nothing can overtake it.
-  std::optional<promotion_book::waiting_task>
-  promotion_candidate(queue_reader& queue, uint32_t product);
-
-  bool has_several_classes(uint32_t product) const;
-
-  /// Finds the next task that is not in flight, and moves the cursor just
+  /// Finds the next task of *x* that is not in flight, and moves *after* just
   /// before it.
-  std::optional<queue_position>
-  next_waiting(queue_reader& queue, uint32_t task_class, uint32_t product,
-               ready_product& x);
+  dispatching::cursor next_waiting(queue_reader& queue, const task_queue& x,
+                                   dispatching::cursor& after);
 
-  /// Returns the product and position of the next task of a class that is not
-  /// in flight.
-  std::optional<std::pair<uint32_t, queue_position>> peek(queue_reader& queue,
-                                                          class_state& x);
+  static bool is_queued(queue_reader& queue, const queued_task& task);
+
+  /// Returns the first task of *x*. Without one that could run, drops or parks
+  /// the queue.
+  std::optional<queued_task> head_of(queue_reader& queue, task_queue& x);
+
+  std::optional<queued_task> first_of(queue_reader& queue,
+                                      const dispatching::queue_order& xs);
+
+  /// Puts back in line what may have become able to start since the last round.
+  void refresh_line(queue_reader& queue);
+
+  /// Shows the first task of *x* to the `promotion_book`, and returns it.
+  std::optional<queued_task> observe_first(queue_reader& queue,
+                                           product_state& x);
+
+  /// Promotes the first tasks of products that others keep passing over.
+  void promote_passed_over(queue_reader& queue);
+
+  /// Leaves a lane out of this round.
+  void skip(lane& x);
+
+  /// Leaves a shape out of this round. If it is far behind in line, it sleeps.
+  void block(task_shape& x);
+
+  /// Wakes the shapes that may fit on *x*, which had *before* unused.
+  void wake_sleepers(const worker_state& x, const slot_offer& before);
 
   // -- picks (dispatcher.cpp) -------------------------------------------------
 
-  /// Tries to schedule the next task of a class.
-  /// @returns False if the task fits on no worker; otherwise `turns_` has
-  ///          changed.
-  bool serve(queue_reader& queue, class_state& x, size_t limit);
+  /// @param group The shard in which the tasks wait, unless it is this one.
+  task_shape& shape_of(const std::string& kind,
+                       const std::vector<std::string>& labels, resources size,
+                       const std::optional<std::string>& group);
+
+  /// Starts a task of *x*, or otherwise changes the line.
+  void serve(queue_reader& queue, lane& x, size_t limit);
+
+  /// Handles the first task of a lane, which fits on no worker.
+  void serve_blocked(queue_reader& queue, const queued_task& task);
+
+  /// Starts the tasks with reservations that fit.
+  /// @param yields Leave out tasks whose product has a higher priority waiting.
+  void serve_reserved(queue_reader& queue, size_t limit, bool yields);
 
   /// Returns whether short tasks of *product* have just ended.
   bool is_quick(uint32_t product) const;
 
-  /// Postpones the next task of *product* if it must not start on *worker* yet,
-  /// because of prefetching, a cap or a reservation. Returns whether it did.
-  bool defer(queue_reader& queue, class_state& x, uint32_t product,
-             const queue_position& at, worker_state& worker);
+  /// Postpones a task that must not start yet, because of prefetching, a cap or
+  /// a new reservation. Returns whether it did.
+  bool defer(queue_reader& queue, const queued_task& task, placement where);
 
   /// Picks a task for `to_lease_`, or makes a bid for it.
-  void pick_one(queue_reader& queue, class_state& x, uint32_t product,
-                const queue_position& at, worker_state* worker);
+  void pick_one(queue_reader& queue, const queued_task& task, placement where);
 
   /// Picks more tasks in the same turn, if the product's last task was short.
-  void pick_more(queue_reader& queue, class_state& x, uint32_t product,
-                 size_t limit);
+  void pick_more(queue_reader& queue, task_queue& x, size_t limit);
+
+  /// Puts the blocked shapes and skipped lanes of this round back in line.
+  void unblock();
 
   void end_round();
 
   // -- member variables -------------------------------------------------------
 
-  std::unordered_map<uint32_t, class_state> classes_;
+  std::unordered_map<uint32_t, dispatching::class_state> classes_;
 
-  /// The classes that may have waiting tasks, in scheduling order.
-  std::set<turn> turns_;
+  /// By the arguments of `shape_of`.
+  std::map<std::tuple<std::string, std::vector<std::string>, resources,
+                      std::optional<std::string>>,
+           task_shape>
+    shapes_;
 
-  /// Products and the classes in which they are ready.
-  std::set<std::pair<uint32_t, uint32_t>> ready_;
+  bool has_large_shapes_ = false;
 
   share_book shares_;
 
   promotion_book promotions_;
+
+  dispatching::waiting_line line_{shares_, promotions_};
+
+  dispatching::wakeups wakeups_;
+
+  running_book running_;
 
   /// Total resources of all nodes that have an offer.
   resources capacity_;
@@ -500,9 +644,6 @@ private:
 
   /// Products for which the last round held back capacity.
   std::set<uint32_t> left_to_;
-
-  /// For each product, the first large task that waits because of a cap.
-  std::map<uint32_t, dispatching::cap_wait> cap_waits_;
 
   /// The preemptions of the last plan, until `demand` has reported them.
   std::vector<proto::Demand::Clearing> clearings_;
@@ -528,13 +669,6 @@ private:
   /// Picks that `pick_all` has not returned yet.
   std::vector<pick> to_lease_;
 
-  /// Number of picks in flight in each pool of a product.
-  std::map<std::pair<uint32_t, std::string>, uint32_t> picked_;
-
-  /// Products and classes that wait for a place in a pool, and the position
-  /// from which to read their queues again.
-  std::map<std::pair<uint32_t, uint32_t>, std::optional<queue_position>> full_;
-
   /// Number of times that a worker was chosen; see `worker_state::chosen`.
   uint64_t choices_ = 0;
 
@@ -544,8 +678,18 @@ private:
   /// Incremented whenever the profile or total resources of a worker change.
   uint64_t capacity_version_ = 0;
 
-  /// Classes that have a reservation, by the reservation's number.
-  std::map<uint64_t, class_state*> reserving_classes_;
+  /// The reservations of this shard's tasks, by number.
+  std::map<uint64_t, task_reservation> reservations_;
+
+  /// The workers that have reservations of any shard.
+  std::map<worker_key, worker_state*> reserved_workers_;
+
+  /// Workers whose attempts have changed since the last round.
+  std::set<worker_key> changed_workers_;
+
+  /// The product that last started a task by a reservation, until other
+  /// products have had their turn.
+  uint32_t last_reserving_product_ = 0;
 
   /// Last number given to a reservation or a bid.
   uint64_t last_number_ = 0;

@@ -26,24 +26,24 @@ uint64_t count_cached_bytes(const proto::CachedFiles& cached,
 void dispatcher::hear_files(const worker_key& worker, const proto::Pull& x) {
   if (x.has_cached())
     cached_[worker] = x.cached();
-  if (x.awaits_store().empty())
-    awaiting_store_.erase(worker);
-  else
+  if (!x.awaits_store().empty())
     awaiting_store_[worker]
       = {x.awaits_store().begin(), x.awaits_store().end()};
+  else if (awaiting_store_.erase(worker) > 0)
+    line_.wake(wakeups_.awaiting_store);
 }
 
-void dispatcher::forget_files(const worker_key& worker) {
+void dispatcher::forget_reports(const worker_key& worker) {
+  running_.forget(worker);
   cached_.erase(worker);
   awaiting_store_.erase(worker);
 }
 
 dispatcher::worker_state*
-dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
+dispatcher::nearest_worker(queue_reader& queue, const task_shape& x,
                            const task_id& id, worker_state* best,
                            const std::vector<std::string>& avoided) {
-  // A task must use the capacity that was reserved for it.
-  if (cached_.empty() || x.kind != "exec" || x.saved.on == best)
+  if (cached_.empty() || x.kind != "exec")
     return best;
   auto keys = queue.files_of(id);
   if (keys.empty())
@@ -65,7 +65,8 @@ dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
       = bytes > 0 && bytes >= best_bytes ? workers_.find(key) : workers_.end();
     if (i != workers_.end() && is_suitable(i->second, bytes)
         && (bytes > best_bytes
-            || most_free{x.size.scarcest()}(&i->second, best))) {
+            || most_free{x.size.scarcest()}(&i->second, best)
+                 != x.is_packed())) {
       best = &i->second;
       best_bytes = bytes;
     }
@@ -76,15 +77,6 @@ dispatcher::nearest_worker(queue_reader& queue, const class_state& x,
 bool dispatcher::awaits_store(uint32_t product) const {
   return std::ranges::any_of(
     awaiting_store_, [&](auto& x) { return x.second.contains(product); });
-}
-
-bool dispatcher::waits_for_store(queue_reader& queue, class_state& x,
-                                 uint32_t product) {
-  if (x.is_foreign() || !awaits_store(product))
-    return false;
-  auto place = x.ready.at(product);
-  auto next = next_waiting(queue, x.at.task_class, product, place);
-  return next && queue.has_outputs({product, next->binding, next->sequence});
 }
 
 } // namespace coppice

@@ -19,42 +19,73 @@ constexpr auto preemption_plan_lifetime = std::chrono::seconds{3};
 } // namespace
 
 std::vector<attempt_key>
-dispatcher::make_room(queue_reader& queue,
-                      const std::vector<movable>& attempts) {
+dispatcher::evict_fillers(std::vector<movable>& attempts) const {
+  std::set<task_id> due;
+  for (auto& [key, x] : reserved_workers_)
+    for (auto& id : fillers_to_preempt(x->future, x->news.line))
+      due.insert(id);
+  std::vector<attempt_key> out;
+  for (auto& x : attempts)
+    if (due.contains(x.key.task) && !std::exchange(x.is_leaving, true))
+      out.push_back(x.key);
+  return out;
+}
+
+std::vector<unmet_demand> dispatcher::unmet_demands(queue_reader& queue) {
   auto all = demand(queue);
   for (auto& [group, shard] : other_shards_)
     all.MergeFrom(shard.demand);
-  std::vector<unmet_demand> needs;
+  std::vector<unmet_demand> out;
   for (auto& item : all.items()) {
-    auto& x = classes_.at(item.task_class());
-    auto starts
-      = best_worker(x, false) && shares_.allows(item.product(), x.size);
-    if (!starts && !x.matching.empty())
-      needs.push_back({item.product(), item.task_class(), x.size,
-                       item.priority(), item.count(),
-                       std::ranges::count(x.labels, preempts_label) > 0});
+    auto& x = *classes_.at(item.task_class()).shape;
+    if (x.matching.empty()
+        || (best_worker(x, false) && shares_.allows(item.product(), x.size)))
+      continue;
+    out.push_back({item.product(), item.task_class(), x.size, item.priority(),
+                   item.count(), x.is_preemptible});
+    if (!x.is_foreign)
+      out.back().python_pool = queue.python_pool_of(
+        {item.product(), item.binding(), item.sequence()});
   }
-  auto free_capacity =
-    [this](uint32_t number, const worker_key& key) -> std::optional<resources> {
-    auto& x = classes_.at(number);
-    auto i = workers_.find(key);
-    if (i == workers_.end() || !may_reserve_on(x, i->second))
+  return out;
+}
+
+std::optional<resources>
+dispatcher::capacity_for(const unmet_demand& x,
+                         const worker_key& worker) const {
+  auto& shape = *classes_.at(x.task_class).shape;
+  auto i = workers_.find(worker);
+  if (i == workers_.end() || !may_reserve_on(shape, i->second)
+      || (shape.is_foreign && now_ < i->second.left.lapsed_until))
+    return std::nullopt;
+  auto& w = i->second;
+  auto out = w.unused.idle;
+  for (auto& [what, start, spare] : w.plan) {
+    // An older worker does not report whose a reservation is.
+    if (what.size == x.size && (what.product == x.product || what.product == 0))
+      break;
+    if (what.product == x.product && what.priority < x.priority)
+      continue;
+    // What fillers leave belongs to the reservation.
+    if (what.admits_fillers
+        && std::ranges::any_of(w.future.attempts, &running_attempt::fills_gap))
       return std::nullopt;
-    auto& w = i->second;
-    if (x.is_foreign() && now_ < w.left.lapsed_until)
-      return std::nullopt;
-    // Ignore reservations: any of another shard may belong to this very class.
-    if (x.is_foreign() && !x.size.is_plain())
-      return w.offered.less(w.reserved).idle;
-    return w.room_for(x.saved.number).idle;
-  };
-  std::vector<attempt_key> out;
-  for (auto& x :
-       choose_preemptions(std::move(needs), attempts, shares_, free_capacity)) {
+    out = out.at_most(spare);
+  }
+  return out;
+}
+
+std::vector<attempt_key> dispatcher::make_room(queue_reader& queue,
+                                               std::vector<movable> attempts) {
+  auto out = evict_fillers(attempts);
+  auto free_capacity
+    = [this](auto& x, auto& on) { return capacity_for(x, on); };
+  for (auto& x : choose_preemptions(unmet_demands(queue), attempts, shares_,
+                                    free_capacity)) {
     auto leaves = [&](auto& y) { return y.is_leaving && y.worker == x.worker; };
     if (x.moves.empty() && std::ranges::none_of(attempts, leaves))
       continue;
-    auto& wanted = classes_.at(x.task_class);
+    auto& wanted = *classes_.at(x.task_class).shape;
     protect(wanted, workers_.at(x.worker));
     auto& clearing = clearings_.emplace_back();
     clearing.set_node(x.worker.node);
@@ -72,12 +103,12 @@ dispatcher::make_room(queue_reader& queue,
   return out;
 }
 
-void dispatcher::protect(const class_state& wanted, worker_state& worker) {
+void dispatcher::protect(const task_shape& wanted, worker_state& worker) {
   if (is_preempted_for_other(wanted, worker))
     return;
-  for (auto [number, other] : std::map{reserving_classes_})
-    if (other != &wanted && other->saved.on == &worker)
-      end_reservation(*other);
+  for (auto& x : std::vector{worker.news.line})
+    if (x.number != 0 && x.number != wanted.reservation)
+      end_reservation(reservations_.at(x.number));
   // A large task may need several attempts to stop, which end one by one.
   worker.preempted_for = wanted.size.is_plain() ? nullptr : &wanted;
   worker.rests_until = now_ + preemption_plan_lifetime;
@@ -85,19 +116,19 @@ void dispatcher::protect(const class_state& wanted, worker_state& worker) {
 
 void dispatcher::protect(const proto::Demand::Clearing& x) {
   auto worker = workers_.find({x.node(), x.incarnation()});
-  auto i = ready_.lower_bound({x.product(), 0});
-  for (;
-       worker != workers_.end() && i != ready_.end() && i->first == x.product();
-       ++i)
-    if (auto& y = classes_.at(i->second);
-        y.size == from_room(x.size()) && may_reserve_on(y, worker->second))
-      return protect(y, worker->second);
+  auto* product = line_.find(x.product());
+  if (worker == workers_.end() || !product)
+    return;
+  for (auto& [number, y] : product->ready_lanes)
+    if (y->shape->size == from_room(x.size())
+        && may_reserve_on(*y->shape, worker->second))
+      return protect(*y->shape, worker->second);
 }
 
-bool dispatcher::is_preempted_for_other(const class_state& x,
+bool dispatcher::is_preempted_for_other(const task_shape& x,
                                         const worker_state& worker) const {
   return now_ < worker.rests_until && worker.preempted_for
-         && worker.preempted_for != &x && !worker.preempted_for->ready.empty();
+         && worker.preempted_for != &x && !worker.preempted_for->lanes.empty();
 }
 
 } // namespace coppice

@@ -30,40 +30,39 @@ constexpr uint32_t max_demand_tasks_per_queue = 16;
 // -- demands ------------------------------------------------------------------
 
 proto::Demand dispatcher::demand(queue_reader& queue) {
-  std::vector<turn> line;
-  for (auto [product, number] : ready_)
-    if (auto& x = classes_.at(number); !x.is_foreign() && !x.is_private_queue
-                                       && !x.matching.empty()
-                                       && x.too_large_at != capacity_version_)
-      line.push_back(
-        {shares_.rank_of(product), x.ready.at(product).after, number});
-  std::sort(line.begin(), line.end());
+  round_.leases.clear();
+  std::map<dispatching::turn, lane*> line;
+  for (auto* product : line_.ready_products())
+    for (auto& [number, x] : product->ready_lanes)
+      if (!x->shape->is_foreign && !x->shape->is_private_queue)
+        line[{shares_.rank_of(product->number, x->shape->size),
+              (*x->queues.begin())->after, number}]
+          = x;
   proto::Demand out;
   for (auto& x : std::exchange(clearings_, {}))
     *out.add_clearings() = std::move(x);
-  for (auto& [rank, after, number] : line) {
-    auto& x = classes_.at(number);
-    ready_product place{after, rank};
-    auto next = next_waiting(queue, number, rank.product, place);
-    if (!next || yields_to_larger_task(rank.product, x.size, *next)
-        || full_pool(queue, rank.product, number)
-        || waits_for_store(queue, x, rank.product))
+  for (auto& [at, in] : line) {
+    auto first = first_of(queue, in->queues);
+    // At a full cap, the task may still reserve it, or preempt.
+    if (auto why = first ? check_quotas(queue, *first) : std::nullopt;
+        !first || (why && (why->place || why->is_reserved)))
       continue;
+    auto& x = *first->queue;
     auto& item = *out.add_items();
-    item.set_product(rank.product);
-    item.set_task_class(number);
-    item.set_kind(x.kind);
-    item.mutable_labels()->Add(x.labels.begin(), x.labels.end());
-    *item.mutable_size() = to_room(x.size);
-    item.set_priority(next->priority);
-    item.set_is_quick(is_quick(rank.product));
+    item.set_product(x.product);
+    item.set_task_class(x.task_class);
+    item.set_kind(x.shape->kind);
+    item.mutable_labels()->Add(x.shape->labels.begin(), x.shape->labels.end());
+    *item.mutable_size() = to_room(x.shape->size);
+    item.set_priority(first->at.priority);
+    item.set_binding(first->at.binding);
+    item.set_sequence(first->at.sequence);
+    item.set_is_quick(is_quick(x.product));
     auto max_count = x.pools.empty() ? max_demand_tasks_per_queue : 1;
-    while (next && next->priority == item.priority()
-           && item.count() < max_count) {
+    for (dispatching::cursor next = first->at;
+         next && next->priority == item.priority() && item.count() < max_count;
+         next = next_waiting(queue, x, next))
       item.set_count(item.count() + 1);
-      place.after = next;
-      next = next_waiting(queue, number, rank.product, place);
-    }
     if (out.items_size() == max_queues_per_demand)
       break;
   }
@@ -78,9 +77,9 @@ void dispatcher::hear(const proto::Demand& x) {
   for (auto& item : *shard.demand.mutable_items()) {
     auto& number = shard.classes[item.task_class()];
     if (number == 0)
-      define_class(number = next_foreign_class_++, item.kind(),
-                   {item.labels().begin(), item.labels().end()},
-                   from_room(item.size()));
+      classes_[number = next_foreign_class_++].shape
+        = &shape_of(item.kind(), {item.labels().begin(), item.labels().end()},
+                    from_room(item.size()), x.group());
     item.set_task_class(number);
     hear_end(item.product(), item.is_quick());
     // With equal fair-share levels, two leaders may each wait for the other.
@@ -88,17 +87,25 @@ void dispatcher::hear(const proto::Demand& x) {
       shares_.count_served(item.product());
     // Queue the demand behind this shard's tasks of that product and priority.
     // Otherwise two shards with such tasks would each yield to the other.
-    mark_ready(item.product(), number,
-               queue_position{item.priority(), UINT32_MAX, UINT64_MAX});
+    const queue_position last{item.priority(), UINT32_MAX, UINT64_MAX};
+    mark_ready(item.product(), number, last);
+    // At a cap, all shards must agree on which task is first.
+    line_.queue_of(item.product(), number, classes_.at(number)).foreign_first
+      = item.binding() == 0
+          ? last
+          : queue_position{item.priority(), item.binding(), item.sequence()};
   }
   for (auto& clearing : x.clearings())
     protect(clearing);
 }
 
 void dispatcher::forget_demand(dispatching::other_shard& x) {
-  for (auto& item : x.demand.items())
-    if (ready_.contains({item.product(), item.task_class()}))
-      drop_product(classes_.at(item.task_class()), item.product());
+  for (auto& item : x.demand.items()) {
+    line_.drop(line_.queue_of(item.product(), item.task_class(),
+                              classes_.at(item.task_class())));
+    if (wakeups_.yielding.contains(item.product()))
+      wakeups_.freed.insert(item.product());
+  }
   x.demand.Clear();
 }
 
@@ -109,6 +116,21 @@ void dispatcher::forget_old_demands() {
 }
 
 // -- capacity that is held back -----------------------------------------------
+
+void dispatcher::serve_foreign(const queued_task& task) {
+  auto& x = *task.queue->shape;
+  auto* worker = best_worker(x, x.is_packed());
+  // Without a task of this shard in line, nothing could take the capacity.
+  if (worker && std::ranges::any_of(line_.turns(), [](auto& y) {
+        return !y.second->is_foreign;
+      }))
+    return hold_back_or_skip(*task.queue->in, *worker);
+  round_.blocked.push_back(task);
+  if (worker)
+    skip(*task.queue->in);
+  else
+    block(x);
+}
 
 void dispatcher::hear_holdings(const worker_key& worker, holdings held) {
   auto grown = shares_.report(worker, std::move(held));
@@ -131,19 +153,19 @@ void dispatcher::hold_back(worker_state& worker, uint32_t product,
   round_.left.push_back({&worker, product, size});
 }
 
-void dispatcher::hold_back_or_skip(class_state& x, uint32_t product,
-                                   worker_state& worker) {
+void dispatcher::hold_back_or_skip(lane& x, worker_state& worker) {
+  auto product = x.product->number;
   auto& left = worker.left;
   // A prefetching worker can take short tasks from several shards at once.
   if (now_ < left.lapsed_until
       || (worker.room.idle.slots == 0 && is_quick(product)))
-    return skip(x, product);
+    return skip(x);
   if (std::exchange(left.round, rounds_) + 1 < rounds_)
     left.since = now_;
   if (now_ - left.since >= demand_timeout)
     left.since = left.lapsed_until = now_ + hold_back_suspension;
   else
-    hold_back(worker, product, x.size);
+    hold_back(worker, product, x.shape->size);
 }
 
 } // namespace coppice

@@ -3,112 +3,83 @@
 
 #pragma once
 
-#include "runtime/dispatch/pool_limit.hpp"
-#include "runtime/dispatch/queue_reader.hpp"
-#include "runtime/dispatch/saving.hpp"
+#include "proto/sharing.pb.h"
+#include "runtime/dispatch/reservation_plan.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
-#include "runtime/share/share_book.hpp"
-#include "runtime/spec/label_rules.hpp"
-#include "runtime/task/task_id.hpp"
+#include "runtime/dispatch/waiting_state.hpp"
 #include "runtime/task/worker_key.hpp"
 
 #include <array>
 #include <chrono>
-#include <compare>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
-// The internal state of the `dispatcher`: classes, workers and picks.
+// The internal state of the `dispatcher`: workers, reservations and picks.
 
 namespace coppice::dispatching {
 
 /// Classes of other shards get numbers from this one on.
 inline constexpr uint32_t first_foreign_class = uint32_t{1} << 31;
 
-/// A product that may have waiting tasks in a class.
-struct ready_product {
-  /// Queue position to search from: all tasks up to it are in flight or no
-  /// longer waiting.
-  std::optional<queue_position> after;
-  /// Its entry in `class_state::order`.
-  share_book::rank rank;
-};
+/// A reservation with an unknown start is stuck if no task has started for this
+/// long: a task on its worker may never end, or may wait for a task that the
+/// reservation blocks. The time doubles each time, so that the reservation
+/// eventually outlasts any task that does end.
+inline constexpr auto stuck_idle_time = std::chrono::minutes{1};
 
-/// Position of a ready class in the scheduling order; the smallest is next.
-struct turn {
-  /// Rank of the class's next product. It may be too low, since ranks are
-  /// raised lazily.
-  share_book::rank rank;
-  /// A lower bound on the queue position of that product's next task.
-  std::optional<queue_position> after{};
-  uint32_t task_class = 0;
-
-  auto operator<=>(const turn&) const = default;
-};
-
-struct profile;
+/// How long a stuck reservation is suspended if it cannot move to another
+/// worker.
+inline constexpr auto stuck_reservation_pause = std::chrono::seconds{3};
 
 struct worker_state;
 
-/// The capacity that is reserved for the next task of a class.
-struct class_reservation {
-  /// The worker with the reservation; null if the class has none.
+/// The reservation of one of this shard's tasks on a worker.
+struct task_reservation {
+  queued_task task;
   worker_state* on = nullptr;
-  uint64_t number = 0;
+  saving what;
   /// Value of `dispatcher::starts_` at which the reservation counts as stuck.
   uint64_t until = 0;
+  /// Since when its start time has been unknown.
   std::chrono::milliseconds since{0};
+  /// Since when its start time has been reached, if it has.
+  std::optional<std::chrono::milliseconds> due_since{};
+  /// Since when a pool or a cap would make the task miss its start time.
+  std::optional<std::chrono::milliseconds> late_since{};
 };
 
-struct class_state {
-  bool matches(const std::vector<std::string>& kinds,
-               const std::vector<std::string>& offered) const;
+/// Where a task can start at once.
+struct placement {
+  /// Null if it cannot start.
+  worker_state* on = nullptr;
+  /// The task takes resources that are reserved, for it or for another task.
+  bool is_reserved = false;
+  bool fills_gap = false;
+};
 
-  /// Returns whether the tasks of this class wait in another shard.
-  bool is_foreign() const {
-    return at.task_class >= first_foreign_class;
-  }
-
-  /// Returns what one task of this class adds to its product's allocation.
-  resources charge() const {
-    return is_private_queue ? resources{} : size;
-  }
-
-  std::string kind;
-  resources size;
-  bool is_private_queue = false;
-  std::vector<std::string> labels;
-  std::vector<label_rule> rules;
-  /// Rule that could not be parsed, so no node meets it.
-  std::string bad_rule;
-  std::vector<pool_limit> pools;
-  /// Products that may have waiting tasks.
-  std::unordered_map<uint32_t, ready_product> ready;
-  /// The same products, by their ranks; see `turn`.
-  std::set<share_book::rank> order;
-  /// Profiles of the workers that can run this class.
-  std::set<profile*> matching;
-  /// Entry in `turns_` while the class is ready and not set aside.
-  turn at{};
-  class_reservation saved;
-  /// How often the class's reservation got stuck since a task of it last
-  /// started.
-  uint32_t stuck = 0;
-
-  /// Value of `capacity_version_` when no worker was large enough.
-  std::optional<uint64_t> too_large_at;
+/// Why a pool or a cap does not admit a task.
+struct quota_refusal {
+  /// Null for a cap.
+  const task_queue::place* place = nullptr;
+  /// There is enough, but it is reserved for an earlier task.
+  bool is_reserved = false;
 };
 
 /// Order in which workers are chosen: most free resources first, then least
 /// recently used.
 struct most_free {
+  using is_transparent = void;
+
   bool operator()(const worker_state* x, const worker_state* y) const;
+
+  /// With this, `upper_bound` finds the first worker with less than *amount*.
+  bool operator()(uint64_t amount, const worker_state* y) const;
 
   resource by = resource::slots;
 };
@@ -126,8 +97,11 @@ struct profile {
     worker_order{most_free{resource::slots}},
     worker_order{most_free{resource::ram}},
     worker_order{most_free{resource::gpus}}};
-  /// Number of ready classes that match.
-  size_t ready_classes = 0;
+  /// Number of matching shapes that have lanes.
+  int64_t ready_shapes = 0;
+  /// For each resource, the shapes to wake when a worker has this much free.
+  std::array<std::set<std::pair<uint64_t, task_shape*>>, all_resources.size()>
+    sleepers;
 };
 
 using profile_key
@@ -162,19 +136,28 @@ struct worker_state {
   /// Reservations whose task is picked, but not assigned yet.
   std::vector<saving> served;
   /// The tasks of the entries in *served* that are unconfirmed bids, by number.
-  std::map<uint64_t, task_id> bids;
+  std::map<uint64_t, queued_task> bids;
   held_back_capacity left;
-  /// Until this time, only the class *preempted_for* can get a reservation
+  /// Until this time, only the shape *preempted_for* can get a reservation
   /// here.
   std::chrono::milliseconds rests_until{0};
-  /// The class for which attempts on this worker are being preempted, if any.
-  const class_state* preempted_for = nullptr;
-  /// Cached value of `room_for(0)`.
+  /// The shape for which attempts on this worker are being preempted, if any.
+  const task_shape* preempted_for = nullptr;
+  /// Since when the first reservation in its line has been first.
+  std::chrono::milliseconds reserved_since{0};
+
+  /// The rest is derived by `dispatcher::relist`. Without reservations,
+  /// *future* is not kept up to date.
+  timeline future;
+  std::vector<planned_reservation> plan;
+  /// The offer less the picks.
+  slot_offer unused;
+  /// The part of *unused* that any task may take.
   slot_offer room;
 
-  /// Returns the capacity available to the task with the reservation *number*.
-  /// With 0, returns what tasks without a reservation can use.
-  slot_offer room_for(uint64_t number) const;
+  /// Returns the reservations ahead of the one with *number*; all if it has
+  /// none with that number, or that is 0.
+  std::span<const planned_reservation> ahead_of(uint64_t number) const;
 };
 
 /// The latest demand that the leader of another shard has sent.
@@ -186,42 +169,56 @@ struct other_shard {
   std::map<uint32_t, uint32_t> classes;
 };
 
-/// The first large task of a capped product that cannot start yet.
-struct cap_wait {
-  queue_position at;
-  resources size;
-  std::chrono::milliseconds since{0};
-  /// The last round of picks in which the task was still waiting.
-  uint64_t round = 0;
+/// What was taken out of the line, by the event that puts it back.
+struct wakeups {
+  /// Shapes with queues that wait for a worker that could run them.
+  std::set<task_shape*> unrunnable;
+  /// Queues whose tasks alone exceed a cap.
+  parked_queues over_cap;
+  /// Queues whose first task waits for space in the file store.
+  parked_queues awaiting_store;
+  /// Products whose leases have ended since the last round.
+  std::set<uint32_t> freed;
+  /// Products with tasks that leave a quota to an earlier task.
+  std::set<uint32_t> yielding;
+  /// When to check what changes without an event: the age of reservations, and
+  /// whether their tasks were cancelled.
+  std::chrono::milliseconds next_poll{0};
+  /// The time and the number of starts at the last search for products that are
+  /// passed over.
+  std::pair<std::chrono::milliseconds, uint64_t> last_promotion{};
 };
 
 /// Temporary changes of a round of picks, which are undone when it ends.
 struct round_state {
-  struct skipped_product {
-    class_state* in;
-    uint32_t product;
-    std::optional<queue_position> after;
-  };
-
   struct held_back_pick {
     worker_state* on;
     uint32_t product;
     resources size;
   };
 
-  /// Classes whose next task fits on no worker, in scheduling order.
-  std::vector<class_state*> blocked;
-  std::vector<skipped_product> skipped;
+  /// The first tasks of the lanes that fit on no worker, in scheduling order.
+  std::vector<queued_task> blocked;
+  std::vector<task_shape*> blocked_shapes;
+  std::vector<lane*> skipped;
   std::vector<held_back_pick> left;
+  /// The leases of the products whose pools or caps were planned.
+  std::map<uint32_t, std::vector<leased_task>> leases;
+  /// A reservation has ended, so blocked tasks may fit.
+  bool has_released = false;
+  /// Other products have overtaken the one that had the last reservation.
+  bool has_changed_turn = false;
 };
 
 /// A pick whose lease is not committed yet.
 struct flight {
-  uint32_t task_class;
+  task_queue* queue;
   queue_position position;
   worker_key worker;
   /// Number of the reservation that the pick has used, or 0.
   uint64_t saving = 0;
+  /// The attempt as the `running_book` has it, if its end matters.
+  std::optional<running_attempt> attempt{};
 
   /// The task's new class and position, if a user has changed them since the
   /// pick.

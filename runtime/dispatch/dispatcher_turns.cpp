@@ -1,227 +1,213 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the dispatcher that keeps products and classes in order.
+// The part of the dispatcher that decides what is in line, and what is left out
+// until something changes.
 
 #include "runtime/dispatch/dispatcher.hpp"
-#include "runtime/invariant.hpp"
 
-#include <limits>
+#include <algorithm>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-/// Returns the position right before *x*, with nothing in between.
-queue_position just_before(const queue_position& x) {
-  constexpr auto last = std::numeric_limits<uint64_t>::max();
-  if (x.sequence > 0)
-    return {x.priority, x.binding, x.sequence - 1};
-  if (x.binding > 0)
-    return {x.priority, x.binding - 1, last};
-  return {x.priority + 1, std::numeric_limits<uint32_t>::max(), last};
-}
+/// See `wakeups::next_poll`.
+constexpr auto line_poll_interval = std::chrono::seconds{1};
 
-void set_rank(dispatching::class_state& x, const share_book::rank& now) {
-  auto node = x.order.extract(std::exchange(x.ready.at(now.product).rank, now));
-  node.value() = now;
-  x.order.insert(std::move(node));
+/// This many blocked shapes without a reservation are visited in each round,
+/// because they are next to get one.
+constexpr size_t max_awake_shapes = 8;
+
+/// A waiting product is passed over each time that the cluster has started this
+/// many tasks per slot, but at most once in this time.
+constexpr uint64_t pass_over_start_factor = 3;
+constexpr auto min_pass_over_interval = std::chrono::seconds{10};
+
+/// Returns a resource of which no worker in *x* has enough for *size*.
+std::optional<resource> lacking_in(const dispatching::profile& x,
+                                   const resources& size) {
+  for (auto what : {resource::gpus, resource::ram, resource::slots})
+    if (auto& free = x.free[static_cast<size_t>(what)];
+        size[what] > 0
+        && (free.empty() || (*free.begin())->room.idle[what] < size[what]))
+      return what;
+  return std::nullopt;
 }
 
 } // namespace
+
+// -- reading queues -----------------------------------------------------------
 
 void dispatcher::mark_ready(uint32_t product, uint32_t task_class,
                             const std::optional<queue_position>& arrived) {
   auto i = classes_.find(task_class);
   if (i == classes_.end())
     return;
-  auto& x = i->second;
-  if (arrived)
+  dispatching::cursor before;
+  if (arrived) {
     promotions_.arrived(product, {*arrived, task_class}, now_);
-  auto before = arrived ? std::optional{just_before(*arrived)} : std::nullopt;
-  // The cursor only moves back: positions after it will be read anyway.
-  auto turn_back = [&](std::optional<queue_position>& after) {
-    if (!before || (after && *before < *after))
-      after = before;
-  };
-  if (auto full = full_.find({product, task_class}); full != full_.end()) {
-    turn_back(full->second);
-  } else if (auto known = x.ready.find(product); known != x.ready.end()) {
-    turn_back(known->second.after);
-    if (x.at.rank.product == product && known->second.after < x.at.after)
-      take_turn(x);
-  } else {
-    add_product(x, product, before);
+    before = dispatching::just_before(*arrived);
   }
+  line_.add(line_.queue_of(product, task_class, i->second), before);
 }
 
-void dispatcher::add_product(class_state& x, uint32_t product,
-                             const std::optional<queue_position>& after) {
-  auto& place = x.ready[product];
-  place.after = after;
-  place.rank = rank_in(x, product);
-  x.order.insert(place.rank);
-  ready_.emplace(product, x.at.task_class);
-  if (x.ready.size() == 1)
-    for (auto* what : x.matching)
-      ++what->ready_classes;
-  take_turn(x);
-  turns_.insert(x.at);
-}
-
-uint32_t dispatcher::next_product(class_state& x) {
-  COPPICE_ASSERT(!x.order.empty() && x.order.size() == x.ready.size());
-  for (;;) {
-    auto now = rank_in(x, x.order.begin()->product);
-    if (now == *x.order.begin())
-      return now.product;
-    set_rank(x, now);
-  }
-}
-
-void dispatcher::take_turn(class_state& x) {
-  auto& first = x.ready.at(next_product(x));
-  if (turn now{first.rank, first.after, x.at.task_class}; now != x.at) {
-    turns_.erase(std::exchange(x.at, now));
-    turns_.insert(x.at);
-  }
-}
-
-void dispatcher::drop_product(class_state& x, uint32_t product) {
-  auto place = x.ready.find(product);
-  COPPICE_ASSERT(place != x.ready.end());
-  x.order.erase(place->second.rank);
-  ready_.erase({product, x.at.task_class});
-  x.ready.erase(place);
-  if (!x.ready.empty())
-    return;
-  turns_.erase(x.at);
-  end_reservation(x);
-  x.stuck = 0;
-  for (auto* what : x.matching) {
-    COPPICE_ASSERT(what->ready_classes > 0);
-    --what->ready_classes;
-  }
-}
-
-void dispatcher::skip(class_state& x, uint32_t product) {
-  round_.skipped.push_back({&x, product, x.ready.at(product).after});
-  drop_product(x, product);
-}
-
-bool dispatcher::set_aside(queue_reader& queue, class_state& x,
-                           uint32_t product) {
-  if (!x.pools.empty() && full_pool(queue, product, x.at.task_class)) {
-    full_[{product, x.at.task_class}] = x.ready.at(product).after;
-    drop_product(x, product);
-    return true;
-  }
-  if (!x.is_private_queue && !shares_.allows(product, x.size))
-    wait_for_cap(queue, x, product);
-  else if (!waits_for_store(queue, x, product))
-    return false;
-  skip(x, product);
-  return true;
-}
-
-bool dispatcher::lacks_only_resources(queue_reader& queue, class_state& x,
-                                      uint32_t product) {
-  return !x.is_private_queue && !x.matching.empty()
-         && x.too_large_at != capacity_version_
-         && !exceeded_cap(shares_.limits_of(product), {}, x.size)
-         && !full_pool(queue, product, x.at.task_class)
-         && !waits_for_store(queue, x, product);
-}
-
-void dispatcher::advance_products(queue_reader& queue) {
-  shares_.set_capacity(capacity_);
-  for (auto product : shares_.take_advanced()) {
-    if (auto first = promotion_candidate(queue, product))
-      promotions_.observe(queue, shares_.rank_of(product), *first);
-    else
-      promotions_.reset(product);
-    auto i = ready_.lower_bound({product, 0});
-    for (; i != ready_.end() && i->first == product; ++i) {
-      auto& x = classes_.at(i->second);
-      set_rank(x, rank_in(x, product));
-      take_turn(x);
+dispatching::cursor dispatcher::next_waiting(queue_reader& queue,
+                                             const task_queue& x,
+                                             dispatching::cursor& after) {
+  while (auto found = queue.first_after(x.product, x.task_class, after)) {
+    auto picked = flights_.find({x.product, found->binding, found->sequence});
+    if (picked == flights_.end()) {
+      after = dispatching::just_before(*found);
+      return found;
     }
+    if (auto& y = picked->second; y.queue != &x || y.position != *found)
+      y.moved_to = {x.task_class, *found};
+    after = found;
   }
+  return std::nullopt;
 }
 
-share_book::rank dispatcher::rank_in(const class_state& x,
-                                     uint32_t product) const {
-  auto promoted = promoted_rank(x, product);
-  return promoted ? *promoted : shares_.rank_of(product);
+bool dispatcher::is_queued(queue_reader& queue, const queued_task& task) {
+  return queue.first_after(task.queue->product, task.queue->task_class,
+                           dispatching::just_before(task.at))
+         == task.at;
 }
 
-std::optional<share_book::rank>
-dispatcher::promoted_rank(const class_state& x, uint32_t product) const {
-  auto found = promotions_.of(product);
-  // The cursor passes a cancelled task, and the next one must not inherit this.
-  if (!found || found->task.task_class != x.at.task_class
-      || x.ready.at(product).after >= found->task.at)
+std::optional<dispatcher::queued_task> dispatcher::head_of(queue_reader& queue,
+                                                           task_queue& x) {
+  auto bar = [&](dispatching::parked_queues& in) {
+    line_.park(x, task_queue::phase::barred, in);
     return std::nullopt;
-  return found->rank;
+  };
+  if (!is_runnable(*x.shape)) {
+    wakeups_.unrunnable.insert(x.shape);
+    return bar(x.shape->unrunnable);
+  }
+  if (shares_.is_capped(x.product)
+      && exceeded_cap(shares_.limits_of(x.product), {}, x.shape->charge()))
+    return bar(wakeups_.over_cap);
+  if (x.shape->is_foreign)
+    return queued_task{&x, x.foreign_first, task_traits{}};
+  auto at = next_waiting(queue, x, x.after);
+  if (!at) {
+    line_.drop(x);
+    if (x.shape->lanes.empty())
+      x.shape->stuck = 0;
+    return std::nullopt;
+  }
+  queued_task out{&x, *at};
+  if (awaits_store(x.product) && queue.has_outputs(out.id()))
+    return bar(wakeups_.awaiting_store);
+  return out;
 }
 
-std::optional<promotion_book::waiting_task>
-dispatcher::promotion_candidate(queue_reader& queue, uint32_t product) {
-  std::optional<promotion_book::waiting_task> first;
-  auto has_several = has_several_classes(product);
-  auto i = ready_.lower_bound({product, 0});
-  for (; i != ready_.end() && i->first == product; ++i) {
-    auto& x = classes_.at(i->second);
-    if (x.size.is_plain() && !has_several)
-      continue;
-    auto& place = x.ready.at(product);
-    if ((first && place.after >= first->at)
-        || !lacks_only_resources(queue, x, product))
-      continue;
-    if (x.is_foreign())
-      return std::nullopt; // Foreign classes come last in `ready_`.
-    auto at = next_waiting(queue, i->second, product, place);
-    if (at && (!first || *at < first->at))
-      first = {*at, i->second};
+std::optional<dispatcher::queued_task>
+dispatcher::first_of(queue_reader& queue, const dispatching::queue_order& xs) {
+  while (!xs.empty()) {
+    auto& x = **xs.begin();
+    if (auto task = head_of(queue, x);
+        task && (!line_.sort(x) || *xs.begin() == &x))
+      return task;
   }
+  return std::nullopt;
+}
+
+// -- putting back -------------------------------------------------------------
+
+void dispatcher::refresh_line(queue_reader& queue) {
+  if (now_ >= wakeups_.next_poll) {
+    wakeups_.next_poll = now_ + line_poll_interval;
+    wakeups_.freed.merge(std::exchange(wakeups_.yielding, {}));
+    line_.wake(wakeups_.awaiting_store);
+    line_.wake_shapes();
+  }
+  for (auto product : std::exchange(wakeups_.freed, {}))
+    reopen_quotas(queue, *line_.find(product));
+  shares_.set_capacity(capacity_);
+  promote_passed_over(queue);
+  for (auto product : shares_.take_advanced()) {
+    auto* x = line_.find(product);
+    if (!x || x->ready_lanes.empty())
+      continue;
+    // No task of the product can overtake the first of a single plain queue.
+    if (x->own.size() + x->foreign.size() + x->full_pools.size() > 1
+        || !x->ready_lanes.begin()->second->shape->size.is_plain())
+      observe_first(queue, *x);
+    for (auto& [shape, y] : x->ready_lanes)
+      line_.resume(*y);
+  }
+}
+
+std::optional<dispatcher::queued_task>
+dispatcher::observe_first(queue_reader& queue, product_state& x) {
+  auto first = first_admitted(queue, x);
+  if (!first
+      || (!x.foreign.empty() && (*x.foreign.begin())->after < first->at)) {
+    promotions_.reset(x.number);
+    return std::nullopt;
+  }
+  promotions_.observe(queue, shares_.rank_of(x.number),
+                      {first->at, first->queue->task_class});
   return first;
 }
 
-bool dispatcher::has_several_classes(uint32_t product) const {
-  auto i = ready_.lower_bound({product, 0});
-  return i != ready_.end() && ++i != ready_.end() && i->first == product;
-}
-
-std::optional<queue_position>
-dispatcher::next_waiting(queue_reader& queue, uint32_t task_class,
-                         uint32_t product, ready_product& x) {
-  while (auto found = queue.first_after(product, task_class, x.after)) {
-    auto picked = flights_.find({product, found->binding, found->sequence});
-    if (picked == flights_.end()) {
-      x.after = just_before(*found);
-      return found;
+void dispatcher::promote_passed_over(queue_reader& queue) {
+  auto [time, starts] = wakeups_.last_promotion;
+  if (now_ - time < min_pass_over_interval
+      || starts_ - starts <= pass_over_start_factor * capacity_.slots)
+    return;
+  wakeups_.last_promotion = {now_, starts_};
+  for (auto* x : line_.ready_products())
+    if (auto first = observe_first(queue, *x)) {
+      // Beyond its share, such a task would only be preempted again.
+      if (!first->queue->shape->is_preemptible
+          || !traits_of(queue, *first).was_preempted)
+        promotions_.pass_over(queue, x->number);
+      line_.resume(*first->queue->in);
     }
-    if (auto& y = picked->second;
-        y.task_class != task_class || y.position != *found)
-      y.moved_to = {task_class, *found};
-    x.after = found;
-  }
-  return std::nullopt;
 }
 
-std::optional<std::pair<uint32_t, queue_position>>
-dispatcher::peek(queue_reader& queue, class_state& x) {
-  while (!x.ready.empty()) {
-    auto product = next_product(x);
-    if (set_aside(queue, x, product))
+void dispatcher::wake_sleepers(const worker_state& x,
+                               const slot_offer& before) {
+  auto amount_in = [](const slot_offer& y, resource what) -> uint64_t {
+    // A worker that prefetches takes tasks without having an idle slot.
+    return y.free == 0 ? 0 : std::max(y.idle[what], resources{1}[what]);
+  };
+  for (auto what : all_resources) {
+    auto& xs = x.what->sleepers[static_cast<size_t>(what)];
+    if (xs.empty() || amount_in(x.unused, what) <= amount_in(before, what))
       continue;
-    auto& place = x.ready.at(product);
-    if (auto found = next_waiting(queue, x.at.task_class, product, place))
-      return std::pair{product, *found};
-    drop_product(x, product);
+    while (!xs.empty() && xs.begin()->first <= amount_in(x.unused, what))
+      if (auto* shape = xs.extract(xs.begin()).value().second;
+          shape->state == task_shape::phase::asleep)
+        line_.set_phase(*shape, task_shape::phase::active);
   }
-  return std::nullopt;
+}
+
+// -- leaving out --------------------------------------------------------------
+
+void dispatcher::skip(lane& x) {
+  round_.skipped.push_back(&x);
+  line_.suspend(x);
+}
+
+void dispatcher::block(task_shape& x) {
+  // Capacity that is held back returns without an event.
+  if (!round_.left.empty()
+      || round_.blocked_shapes.size()
+           < max_awake_shapes + reservations_.size()) {
+    round_.blocked_shapes.push_back(&x);
+    return line_.set_phase(x, task_shape::phase::blocked);
+  }
+  for (auto* workers : x.matching) {
+    auto lacking = lacking_in(*workers, x.size);
+    for (auto what : all_resources)
+      if (x.size[what] > 0 && lacking.value_or(what) == what)
+        workers->sleepers[static_cast<size_t>(what)].emplace(x.size[what], &x);
+  }
+  line_.set_phase(x, task_shape::phase::asleep);
 }
 
 } // namespace coppice

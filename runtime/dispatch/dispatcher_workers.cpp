@@ -29,7 +29,7 @@ bool has_kind(const std::vector<std::string>& kinds, const std::string& kind) {
 
 } // namespace
 
-bool dispatching::class_state::matches(
+bool dispatching::task_shape::matches(
   const std::vector<std::string>& kinds,
   const std::vector<std::string>& offered) const {
   return bad_rule.empty() && has_kind(kinds, kind)
@@ -44,6 +44,11 @@ bool dispatching::most_free::operator()(const worker_state* x,
   return rank(*x) < rank(*y);
 }
 
+bool dispatching::most_free::operator()(uint64_t amount,
+                                        const worker_state* y) const {
+  return y->room.idle[by] < amount;
+}
+
 // -- offers -------------------------------------------------------------------
 
 void dispatcher::unlist(worker_state& x) {
@@ -52,9 +57,33 @@ void dispatcher::unlist(worker_state& x) {
 }
 
 void dispatcher::relist(worker_state& x) {
-  x.room = x.room_for(0);
+  x.room = x.unused = x.offered.less(x.reserved);
+  x.plan.clear();
+  if (!x.news.line.empty()) {
+    x.future = timeline_of(x);
+    x.plan = plan_reservations(x.future, x.news.line);
+  }
+  if (!x.plan.empty() || x.left.size.slots > 0) {
+    for (auto& y : x.plan)
+      x.room.idle = x.room.idle.at_most(y.spare);
+    x.room.idle = x.room.idle.less(x.left.size);
+    x.room.free = std::min(x.room.free, x.room.idle.slots);
+  }
   for (size_t i = 0; x.what && x.room.free > 0 && i < orders_; ++i)
     x.what->free[i].insert(&x);
+}
+
+timeline dispatcher::timeline_of(const worker_state& x) const {
+  return {now_, x.offered.total, x.offered.total.less(x.unused.idle),
+          running_.attempts_on(x.key)};
+}
+
+void dispatcher::hear_running(const worker_key& worker,
+                              std::optional<running_report> report,
+                              assignment_progress progress) {
+  if (report && !reservations_.empty())
+    changed_workers_.insert(worker);
+  running_.pulled(worker, std::move(report), progress);
 }
 
 void dispatcher::set_offered(worker_state& x, const slot_offer& slots) {
@@ -83,12 +112,14 @@ dispatcher::profile* dispatcher::join_profile(std::vector<std::string> kinds,
     return &x;
   x.kinds = std::move(kinds);
   x.labels = std::move(labels);
-  for (auto& [number, c] : classes_) {
+  for (auto& [key, c] : shapes_) {
     if (!c.matches(x.kinds, x.labels))
       continue;
     c.matching.insert(&x);
-    if (!c.ready.empty())
-      ++x.ready_classes;
+    if (!c.lanes.empty())
+      ++x.ready_shapes;
+    if (c.state == task_shape::phase::asleep)
+      line_.set_phase(c, task_shape::phase::active);
   }
   return &x;
 }
@@ -98,7 +129,7 @@ void dispatcher::leave_profile(worker_state& x) {
   auto* what = std::exchange(x.what, nullptr);
   if (!what || --what->workers > 0)
     return;
-  for (auto& [number, c] : classes_)
+  for (auto& [key, c] : shapes_)
     c.matching.erase(what);
   profiles_.erase(profile_key{what->kinds, what->labels});
 }
@@ -118,9 +149,12 @@ void dispatcher::offer(const worker_key& worker,
     key.second.emplace_back(has_gpus_label);
   sort_unique(key.first);
   sort_unique(key.second);
+  auto version = capacity_version_;
+  auto before = x.unused;
   if (!x.what || x.what->kinds != key.first || x.what->labels != key.second) {
     leave_profile(x);
     x.what = join_profile(std::move(key.first), std::move(key.second));
+    before = {};
     ++capacity_version_;
   }
   if (x.offered.total != slots.total)
@@ -128,6 +162,13 @@ void dispatcher::offer(const worker_key& worker,
   unlist(x);
   set_offered(x, slots);
   relist(x);
+  wake_sleepers(x, before);
+  if (version != capacity_version_)
+    std::erase_if(wakeups_.unrunnable, [&](task_shape* shape) {
+      if (may_reserve_on(*shape, x))
+        line_.wake(shape->unrunnable);
+      return shape->unrunnable.empty();
+    });
 }
 
 void dispatcher::withdraw(const worker_key& worker) {
@@ -135,16 +176,16 @@ void dispatcher::withdraw(const worker_key& worker) {
   if (i == workers_.end())
     return;
   auto& x = i->second;
-  for (auto& [number, id] : std::exchange(x.bids, {}))
-    settled(id, false);
+  for (auto& [number, task] : std::exchange(x.bids, {}))
+    settled(task.id(), false);
   for (auto& kept : std::vector{x.news.line})
     if (kept.number != 0)
-      end_reservation(*reserving_classes_.at(kept.number));
+      end_reservation(reservations_.at(kept.number));
   leave_profile(x);
   ++capacity_version_;
   set_offered(x, {});
+  set_line(x, {});
   x.news = {};
-  relist(x);
   // Kept while something is in flight, in case the worker returns before that.
   if (x.reserved.slots == 0)
     workers_.erase(i);
@@ -152,37 +193,51 @@ void dispatcher::withdraw(const worker_key& worker) {
 
 // -- choices ------------------------------------------------------------------
 
+bool dispatcher::may_reserve_on(const task_shape& x,
+                                const worker_state& worker) {
+  return x.matching.contains(worker.what)
+         && (x.size.is_plain() || worker.offered.total.covers(x.size));
+}
+
+bool dispatcher::is_runnable(task_shape& x) const {
+  if (x.size.is_plain() || x.matching.empty())
+    return !x.matching.empty();
+  auto suits = [&](auto& y) { return may_reserve_on(x, y.second); };
+  if (!x.is_runnable || x.is_runnable->second != capacity_version_)
+    x.is_runnable = {std::ranges::any_of(workers_, suits), capacity_version_};
+  return x.is_runnable->first;
+}
+
 dispatcher::worker_state*
-dispatcher::best_worker(const class_state& x, bool only_unwanted,
+dispatcher::best_worker(const task_shape& x, bool packs, bool only_unwanted,
                         const std::vector<std::string>& avoided) const {
   auto is_open = [&](const worker_state* w) {
-    return std::ranges::count(avoided, w->key.node) == 0
+    return w->room.fits(x.size) && std::ranges::count(avoided, w->key.node) == 0
            && !is_preempted_for_other(x, *w)
-           && !(x.is_foreign() && now_ < w->left.lapsed_until);
+           && !(x.is_foreign && now_ < w->left.lapsed_until);
   };
-  if (auto* w = x.saved.on; w && !only_unwanted && is_open(w)
-                            && w->room_for(x.saved.number).fits(x.size))
-    return w;
   auto by = x.size.scarcest();
   // Other tasks leave the workers with GPUs to those that need them.
   auto is_better = [&](const worker_state* a, const worker_state* b) {
     auto wastes
       = [&](auto* w) { return x.size.gpus == 0 && w->offered.total.gpus > 0; };
-    return wastes(a) != wastes(b) ? wastes(b) : most_free{by}(a, b);
+    return wastes(a) != wastes(b) ? wastes(b) : most_free{by}(a, b) != packs;
   };
   worker_state* best = nullptr;
+  auto search = [&](auto first, auto last) {
+    if (auto i = std::find_if(first, last, is_open);
+        i != last && (!best || is_better(*i, best)))
+      best = *i;
+  };
   for (auto* what : x.matching) {
-    if (only_unwanted && what->ready_classes > 0)
+    if (only_unwanted && what->ready_shapes > 0)
       continue;
-    for (auto* w : what->free[static_cast<size_t>(by)]) {
-      if (!x.size.is_plain() && w->room.idle[by] < x.size[by])
-        break; // The others have even less.
-      if (!w->room.fits(x.size) || !is_open(w))
-        continue;
-      if (!best || is_better(w, best))
-        best = w;
-      break;
-    }
+    auto& free = what->free[static_cast<size_t>(by)];
+    if (packs)
+      search(std::reverse_iterator{free.upper_bound(x.size[by])}, free.rend());
+    else // A worker that prefetches takes plain tasks without an idle slot.
+      search(free.begin(),
+             x.size.is_plain() ? free.end() : free.upper_bound(x.size[by]));
   }
   return best;
 }
@@ -203,11 +258,14 @@ void dispatcher::release(const worker_key& worker, const resources& size,
   if (i == workers_.end())
     return;
   auto& x = i->second;
+  auto before = x.unused;
   unlist(x);
   x.reserved = x.reserved.less(size);
   if (granted)
     x.offered = x.offered.less(size);
   relist(x);
+  if (x.what && !granted)
+    wake_sleepers(x, before);
   if (!x.what && x.reserved.slots == 0)
     workers_.erase(i);
 }
@@ -219,11 +277,11 @@ bool dispatcher::could_run(uint32_t task_class,
                            const std::vector<std::string>& labels,
                            const slot_offer& slots) const {
   auto i = classes_.find(task_class);
-  if (i == classes_.end() || !slots.total.covers(i->second.size))
+  if (i == classes_.end() || !slots.total.covers(i->second.shape->size))
     return false;
   auto sorted = kinds;
   sort_unique(sorted);
-  return i->second.matches(sorted, labels);
+  return i->second.shape->matches(sorted, labels);
 }
 
 std::vector<bool>
@@ -242,12 +300,12 @@ dispatcher::rooms_for(const std::vector<uint32_t>& classes,
     auto& i = passed.try_emplace(number, x == classes_.end() ? rooms.size() : 0)
                 .first->second;
     while (i < rooms.size()
-           && !(x->second.matching.contains(rooms[i].first)
-                && rooms[i].second.fits(x->second.size)))
+           && !(x->second.shape->matching.contains(rooms[i].first)
+                && rooms[i].second.fits(x->second.shape->size)))
       ++i;
     out.push_back(i < rooms.size());
     if (out.back())
-      rooms[i].second = rooms[i].second.less(x->second.size);
+      rooms[i].second = rooms[i].second.less(x->second.shape->size);
   }
   return out;
 }

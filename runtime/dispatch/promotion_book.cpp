@@ -3,6 +3,8 @@
 
 #include "runtime/dispatch/promotion_book.hpp"
 
+#include <utility>
+
 namespace coppice {
 
 namespace {
@@ -24,6 +26,13 @@ void promotion_book::observe(queue_reader& queue, const share_book::rank& rank,
     x = {phase::waiting, first, rank.served, x.previous, x.last_promoted};
   else if (x.state == phase::waiting && x.served != rank.served
            && !(x.last_promoted && queue.is_leased(*x.last_promoted)))
+    x.state = phase::promoted;
+}
+
+void promotion_book::pass_over(queue_reader& queue, uint32_t product) {
+  auto& x = products_[product];
+  if (x.state == phase::waiting && std::exchange(x.was_passed_over, true)
+      && !(x.last_promoted && queue.is_leased(*x.last_promoted)))
     x.state = phase::promoted;
 }
 

@@ -14,13 +14,13 @@
 
 namespace coppice {
 
-/// Keeps the other tasks of a product from starving its first waiting task.
+/// Gives the first waiting task of each product a turn.
 ///
-/// Tasks of another class or shard can use up the product's share again and
-/// again, so that the first task is never next in line. Once they have
-/// overtaken it, that task is *promoted*: it ranks as if its product had
-/// nothing running. No task is promoted while the previous promoted task runs,
-/// so that a product cannot fill the cluster with promoted tasks.
+/// The product's other tasks can use up its share for good, so that the first
+/// task is never next in line. Once they have overtaken it, or other products
+/// have done so for long, that task is *promoted*: it ranks as if its product
+/// had nothing running. No task is promoted while the previous promoted task
+/// runs, so that a product cannot fill the cluster with promoted tasks.
 class promotion_book {
 public:
   // -- member types -----------------------------------------------------------
@@ -45,6 +45,10 @@ public:
   /// the task if the product has been served since the task became first.
   void observe(queue_reader& queue, const share_book::rank& rank,
                const waiting_task& first);
+
+  /// Records that other products have had many turns. Promotes the first task
+  /// of *product* if that task was already first at the previous call.
+  void pass_over(queue_reader& queue, uint32_t product);
 
   /// Records that a task is picked, which uses up a promotion in its class.
   void picked(const task_id& id, uint32_t task_class, ms now);
@@ -84,6 +88,8 @@ private:
     std::optional<pick> previous;
     /// The last task that was picked with a promotion.
     std::optional<task_id> last_promoted;
+    /// `pass_over` was called while that task was first.
+    bool was_passed_over = false;
   };
 
   std::map<uint32_t, entry> products_;

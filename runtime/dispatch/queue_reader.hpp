@@ -3,9 +3,11 @@
 
 #pragma once
 
+#include "runtime/dispatch/reservation_plan.hpp"
 #include "runtime/task/resources.hpp"
 #include "runtime/task/task_id.hpp"
 
+#include <chrono>
 #include <compare>
 #include <cstdint>
 #include <optional>
@@ -32,6 +34,15 @@ struct queue_position {
   }
 };
 
+/// A task that counts towards the pools and caps of its product.
+struct leased_task {
+  task_id id;
+  uint32_t task_class = 0;
+  /// Time since its lease was granted.
+  std::chrono::milliseconds age{0};
+  task_traits traits{};
+};
+
 /// Reads the durable queue. Implemented over the tables of a shard.
 class queue_reader {
 public:
@@ -50,6 +61,16 @@ public:
 
   /// Returns the total resources leased to *product* in this shard.
   virtual resources leased_by(uint32_t product) = 0;
+
+  /// Returns the leased tasks of *product*. May read all leases of the shard.
+  virtual std::vector<leased_task> leases_of(uint32_t product) = 0;
+
+  virtual task_traits traits_of(const task_id& id) = 0;
+
+  /// Returns the name of the Python pool that a task is a process of, if any.
+  virtual std::string python_pool_of(const task_id&) {
+    return {};
+  }
 
   /// Returns whether an attempt of the task is leased.
   virtual bool is_leased(const task_id& id) = 0;

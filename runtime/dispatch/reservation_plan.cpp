@@ -21,9 +21,21 @@ bool waits_for_ancestor(const timeline& x, const planned_reservation& y,
   });
 }
 
+/// Only the shard that has made a reservation can end it for a higher priority.
 bool takes_precedence(const passing_task& task, const saving& y) {
   return task.traits.is_alert
-         || (task.product == y.product && task.priority > y.priority);
+         || (y.number != 0 && task.product == y.product
+             && task.priority > y.priority);
+}
+
+/// Returns what *line* leaves to other tasks while its start is unknown.
+/// Attempts with known ends count as ended, or a stream of short ones would
+/// keep the line from collecting the other resources.
+resources spare_without_start(const timeline& x, std::span<const saving> line) {
+  auto out = x.free_at(unknown_time - std::chrono::milliseconds{1});
+  for (auto& y : line)
+    out = free_beside_reservation(out, y.size);
+  return out;
 }
 
 } // namespace
@@ -41,22 +53,25 @@ plan_reservations(const timeline& x, std::span<const saving> line,
                   std::chrono::milliseconds not_before) {
   std::vector<planned_reservation> out;
   auto cleared = x.without_fillers();
-  auto beside_bids = x.idle();
-  auto beside_all = x.idle();
+  // What the bids and the reservations that are due leave free.
+  auto unclaimed = x.idle();
+
   resources needed;
   for (auto& y : line) {
-    beside_all = free_beside_reservation(beside_all, y.size);
+    needed += y.size;
     if (y.is_bid) {
-      beside_bids = beside_bids.less(y.size);
-      out.push_back({y, x.now, beside_bids});
+      unclaimed = unclaimed.less(y.size);
+      out.push_back({y, x.now, unclaimed});
       continue;
     }
-    needed += y.size;
     auto& future = y.admits_fillers ? cleared : x;
     auto start = std::max(future.earliest_fit(needed), not_before);
+    if (start <= x.now)
+      unclaimed = unclaimed.less(y.size);
     out.push_back({y, start,
-                   start == unknown_time ? beside_all
-                                         : future.free_at(start).less(needed)});
+                   start == unknown_time
+                     ? spare_without_start(future, line.first(out.size() + 1))
+                     : future.free_at(start).less(needed)});
   }
   return out;
 }

@@ -34,6 +34,7 @@ struct task_traits {
   /// The task is preemptible, and can be stopped at once.
   bool can_fill_gaps = false;
   bool is_alert = false;
+  bool was_preempted = false;
   /// The task that has submitted this one, the task that has submitted that
   /// one, and so on.
   std::vector<task_id> ancestors{};

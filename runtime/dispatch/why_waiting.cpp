@@ -136,7 +136,7 @@ why_waiting dispatcher::explain(uint32_t task_class) const {
   auto i = classes_.find(task_class);
   if (i == classes_.end())
     return result;
-  auto& x = i->second;
+  auto& x = *i->second.shape;
   result.kind = x.kind;
   result.size = x.size;
   std::vector<const std::vector<std::string>*> labels;
@@ -162,8 +162,7 @@ why_waiting dispatcher::explain(uint32_t task_class) const {
   return result;
 }
 
-void dispatcher::explain_capacity(const class_state& x,
-                                  why_waiting& out) const {
+void dispatcher::explain_capacity(const task_shape& x, why_waiting& out) const {
   node_amounts totals;
   node_amounts idle;
   for (auto& [key, w] : workers_) {
@@ -178,8 +177,6 @@ void dispatcher::explain_capacity(const class_state& x,
     out.is_behind |= left.fits(x.size);
   }
   using cause = why_waiting::cause;
-  if (x.saved.on)
-    out.reserved_on = x.saved.on->key.node;
   if (idle.empty()) {
     out.why = cause::too_heavy;
     find_scarce_resource(totals, out);

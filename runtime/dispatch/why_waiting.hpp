@@ -53,7 +53,7 @@ struct why_waiting {
   /// A worker has enough free resources, but they are reserved for a task that
   /// has waited longer.
   bool is_behind = false;
-  /// The node on which the class has a reservation, if any.
+  /// The node on which the task has a reservation; see `start_forecast`.
   std::string reserved_on;
   /// With `no_such_labels`: first rule that no worker meets, or all rules
   /// together if each is met by some worker.

@@ -37,6 +37,11 @@ public:
   /// Returns what products hold on the worker, as far as is known.
   holdings held() const;
 
+  /// Returns the number of the last assignment.
+  uint64_t sent() const {
+    return last_number_;
+  }
+
 private:
   slot_offer pulled_;
 

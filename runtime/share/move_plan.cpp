@@ -29,8 +29,9 @@ public:
         sites_[x.worker].staying.push_back(&x);
   }
 
-  double fair_share_level_of(uint32_t product, const resources& more = {}) {
-    return shares_.level_with(product, held(product) + more);
+  /// Returns the level of *product* in the resources of *counted*.
+  double fair_share_level_of(uint32_t product, const resources& counted) {
+    return shares_.level_with(product, held(product), counted);
   }
 
   /// Plans capacity for one task, on the worker where preemption costs least.
@@ -38,7 +39,7 @@ public:
     const worker_key* where = nullptr;
     victims best;
     for (auto& [worker, here] : sites_) {
-      auto room = free_capacity_(x.task_class, worker);
+      auto room = free_capacity_(x, worker);
       auto found = room ? victims_for(x, here, *room) : std::nullopt;
       if (found && (!where || is_cheaper(*found, best))) {
         where = &worker;
@@ -78,8 +79,9 @@ private:
     held(x.key.task.product) = held(x.key.task.product).less(x.size);
   }
 
-  std::tuple<double, int, int64_t> cost_of(const movable* x) {
-    return {-fair_share_level_of(x->key.task.product), x->priority,
+  std::tuple<bool, double, int, int64_t> cost_of(const movable* x) {
+    return {x->idle_in_pool.empty(),
+            -fair_share_level_of(x->key.task.product, x->size), x->priority,
             x->lost_work_ms};
   }
 
@@ -92,11 +94,17 @@ private:
   /// @param freed The resources of the victims already chosen for *x*.
   bool yields(const movable& y, const unmet_demand& x, holdings& freed) {
     auto product = y.key.task.product;
+    if (!y.idle_in_pool.empty())
+      return y.idle_in_pool != x.python_pool;
     if (product == x.product)
       return y.priority < x.priority;
-    return shares_.level_with(product, held(product).less(freed[product]))
-             > fair_share_level_of(x.product, x.size)
-           || (held(x.product).slots == 0 && !x.is_preemptible && !y.has_moved);
+    // The two tasks contend for what both request. The level of *x* is at least
+    // the one that decides whether it gets the freed resources.
+    auto both = x.size.at_most(y.size);
+    return shares_.level_with(product, held(product).less(freed[product]), both)
+             > shares_.level_with(x.product, held(x.product) + x.size,
+                                  both + shares_.contended_in(x.size))
+           || (held(x.product).slots == 0 && !x.is_preemptible);
   }
 
   std::optional<victims> victims_for(const unmet_demand& x, const site& here,
@@ -140,8 +148,9 @@ choose_preemptions(std::vector<unmet_demand> needs,
   std::vector<planned_preemption> out;
   for (auto i = 0; i < max_planned_tasks && !needs.empty(); ++i) {
     auto next = std::ranges::min_element(needs, {}, [&](auto& x) {
-      return std::pair{planner.fair_share_level_of(x.product),
-                       -int64_t{x.priority}};
+      return std::pair{
+        planner.fair_share_level_of(x.product, shares.contended_in(x.size)),
+        -int64_t{x.priority}};
     });
     auto room = planner.place(*next);
     if (!room || next->count-- <= 1)

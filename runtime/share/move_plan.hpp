@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <string>
 #include <vector>
 
 // Chooses which attempts to preempt, and for which waiting tasks.
@@ -23,10 +24,10 @@ struct movable {
   int priority = 0;
   /// Running time that preempting the attempt would waste.
   int64_t lost_work_ms = 0;
-  /// An earlier attempt of the same task was preempted.
-  bool has_moved = false;
   /// The attempt has already been asked to stop.
   bool is_leaving = false;
+  /// For an idle process of a Python pool: the name of that pool.
+  std::string idle_in_pool{};
 };
 
 /// Waiting tasks of one product and class that cannot start.
@@ -37,6 +38,8 @@ struct unmet_demand {
   int priority = 0;
   uint32_t count = 1;
   bool is_preemptible = false;
+  /// The name of the Python pool whose processes these tasks are, if any.
+  std::string python_pool{};
 };
 
 /// The worker that a waiting task will get, and the attempts to preempt there.
@@ -48,10 +51,10 @@ struct planned_preemption {
   std::vector<attempt_key> moves;
 };
 
-/// Returns a worker's free resources for a class; `nullopt` if the worker
-/// cannot run the class.
-using capacity_finder
-  = std::function<std::optional<resources>(uint32_t, const worker_key&)>;
+/// Returns a worker's free resources for some tasks; `nullopt` if nothing may
+/// be preempted for them there.
+using capacity_finder = std::function<std::optional<resources>(
+  const unmet_demand&, const worker_key&)>;
 
 /// Plans preemptions for a limited number of tasks, starting with the product
 /// at the lowest fair-share level (see `share_book`).
@@ -59,7 +62,8 @@ using capacity_finder
 /// An attempt is preempted for another product only if its own product's level
 /// is higher than the other's will be. So each preemption evens out the levels,
 /// and none is reversed. If that rule leaves a product with nothing, a task is
-/// still preempted once, but only for a task that is not preemptible itself.
+/// still preempted, but only for a task that is not preemptible itself. An idle
+/// process of a Python pool yields to any task outside that pool.
 std::vector<planned_preemption>
 choose_preemptions(std::vector<unmet_demand> needs,
                    const std::vector<movable>& attempts,

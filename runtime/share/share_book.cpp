@@ -60,6 +60,23 @@ uint32_t share_book::report(const worker_key& worker, holdings now) {
   return grown;
 }
 
+void share_book::count_waiting(uint32_t product, const resources& size,
+                               bool waits) {
+  auto count_in = [&](std::map<uint32_t, size_t>& xs) {
+    if (waits) {
+      ++xs[product];
+    } else if (--xs[product] == 0) {
+      xs.erase(product);
+      if (xs.size() == 1)
+        advance(xs.begin()->first, accounts_[xs.begin()->first]);
+    }
+  };
+  if (size.ram_mib > 0)
+    count_in(awaiting_ram_);
+  if (size.gpus > 0)
+    count_in(awaiting_gpus_);
+}
+
 void share_book::count_served(uint32_t product) {
   accounts_[product].served = ++starts_;
 }
@@ -103,13 +120,14 @@ bool share_book::allows(uint32_t product, const resources& size) const {
   return !exceeded_cap(limits_of(product), of(product).held, size);
 }
 
-double share_book::level_with(uint32_t product, const resources& held) const {
+double share_book::level_with(uint32_t product, const resources& held,
+                              const resources& counted) const {
   double share = share_of(limits_of(product));
   auto level = 0.0;
   for (auto what : all_resources) {
     // A resource that only drained nodes have is not contested, so it is
     // ignored.
-    if (capacity_[what] == 0 && what != resource::slots)
+    if (what != resource::slots && (counted[what] == 0 || capacity_[what] == 0))
       continue;
     auto all = static_cast<double>(std::max<uint64_t>(capacity_[what], 1));
     // One division, so that equal fractions are equal.
@@ -118,9 +136,15 @@ double share_book::level_with(uint32_t product, const resources& held) const {
   return level;
 }
 
-share_book::rank share_book::rank_of(uint32_t product) const {
+resources share_book::contended_in(const resources& size) const {
+  return {size.slots, awaiting_ram_.size() > 1 ? size.ram_mib : 0,
+          awaiting_gpus_.size() > 1 ? size.gpus : 0};
+}
+
+share_book::rank share_book::rank_of(uint32_t product,
+                                     const resources& size) const {
   auto& x = of(product);
-  return {level_with(product, x.held), x.served, product};
+  return {level_with(product, x.held, contended_in(size)), x.served, product};
 }
 
 } // namespace coppice

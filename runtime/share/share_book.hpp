@@ -21,8 +21,11 @@ namespace coppice {
 /// products for fair-share scheduling.
 ///
 /// The *level* of a product is the largest fraction that it holds of any
-/// resource, divided by its share (A. Ghodsi et al., Dominant Resource
-/// Fairness, 2011). Workers report allocations together with their free
+/// contended resource, divided by its share (A. Ghodsi et al., Dominant
+/// Resource Fairness, 2011). Slots always count. Memory and GPUs count for a
+/// task that requests them, while several products wait for them.
+///
+/// Workers report allocations together with their free
 /// capacity. So allocations cover all shards, and resources never count as both
 /// free and held.
 class share_book {
@@ -74,6 +77,10 @@ public:
   ///          shard's picks; 0 if there is none.
   uint32_t report(const worker_key& worker, holdings now);
 
+  /// Records that a queue of *product* with tasks of *size* has begun or ceased
+  /// to wait.
+  void count_waiting(uint32_t product, const resources& size, bool waits);
+
   /// Puts a product behind the others of its level.
   void count_served(uint32_t product);
 
@@ -95,9 +102,15 @@ public:
   bool allows(uint32_t product, const resources& size) const;
 
   /// Returns the level that a product would have with *held*.
-  double level_with(uint32_t product, const resources& held) const;
+  /// @param counted Only the resources that are above zero here count.
+  double level_with(uint32_t product, const resources& held,
+                    const resources& counted) const;
 
-  rank rank_of(uint32_t product) const;
+  /// Returns the part of *size* that counts towards levels.
+  resources contended_in(const resources& size) const;
+
+  /// Returns the rank of a product for a task of *size*.
+  rank rank_of(uint32_t product, const resources& size = 1) const;
 
   const resources& capacity() const {
     return capacity_;
@@ -109,6 +122,10 @@ private:
   std::unordered_map<uint32_t, account> accounts_;
 
   std::map<worker_key, holdings> workers_;
+
+  /// The number of queues of each product that wait for memory, and for GPUs.
+  std::map<uint32_t, size_t> awaiting_ram_;
+  std::map<uint32_t, size_t> awaiting_gpus_;
 
   limits_by_product limits_;
 

@@ -41,6 +41,11 @@ struct resources {
             gpus - std::min(gpus, x.gpus)};
   }
 
+  /// Returns the smaller amount of each resource.
+  resources at_most(const resources& x) const {
+    return less(less(x));
+  }
+
   bool covers(const resources& x) const {
     return slots >= x.slots && ram_mib >= x.ram_mib && gpus >= x.gpus;
   }

@@ -87,7 +87,9 @@ struct model {
   /// @param now Whether it must fit into the slots that are free at the moment.
   bool wanted(const worker& w, bool now) {
     for (auto& [key, tasks] : queue.waiting)
-      if (can_run(w, key.second) && (!now || fits(w, key.second))
+      if (can_run(w, key.second)
+          && (now ? fits(w, key.second)
+                  : w.total >= classes.at(key.second).weight)
           && first(key.first, key.second))
         return true;
     return false;

@@ -486,8 +486,8 @@ CAF_TEST(only so many tasks of a pool run of each product) {
   CAF_CHECK(!aut.claim(2));
   auto picked = aut.pick_all(queue, 100);
   CAF_REQUIRE_EQUAL(picked.size(), 3u); // Two of one product, one of the other.
-  CAF_CHECK(aut.full_pool(queue, 1, 2).has_value());
-  CAF_CHECK(!aut.full_pool(queue, 2, 2).has_value());
+  CAF_CHECK(aut.forecast(queue, 1, 2, {0, 1, 3}).pool.has_value());
+  CAF_CHECK(!aut.forecast(queue, 2, 2, {0, 1, 7}).pool.has_value());
   for (auto& x : picked) {
     ++queue.leased[{x.id.product, "db"}];
     grant(x);

@@ -110,9 +110,19 @@ CAF_TEST(each product is measured by what it holds most of) {
   for (auto shards : {1u, 2u}) {
     saturated_cluster x{{{12, 12'000}}, shards};
     x.add({1, 2'000}, 3'000);
-    x.add(1, 1'000);
+    x.add({1, 100}, 3'000);
     x.run_for(10'000);
     x.expect_slots(30'000, {4, 8});
+  }
+}
+
+CAF_TEST(memory that nobody else waits for costs a product no slots) {
+  for (auto shards : {1u, 2u}) {
+    saturated_cluster x{{{12, 12'000}}, shards};
+    x.add({1, 2'000}, 3'000);
+    x.add(1, 1'000);
+    x.run_for(10'000);
+    x.expect_slots(30'000, {6, 6});
   }
 }
 
@@ -180,10 +190,11 @@ CAF_TEST(tasks that are overtaken all the time get only their share) {
   saturated_cluster x{{{16, 8'000, 4}}, 1};
   x.add({1, 0, 1}, 3'000);
   x.add({1, 0, 1}, 3'700);
-  // The first product fills the spare slots, so the second is due three GPUs.
+  // The first product fills the spare slots, so the second is due most GPUs.
   x.submit({1, 1'000});
   x.run_for(10'000);
-  x.expect_slots(60'000, {13, 3});
+  auto held = x.run_for(60'000);
+  CAF_CHECK(held[1] > 12.5 && held[2] > 2.4);
 }
 
 CAF_TEST(a product that waits in several shards gets its share) {

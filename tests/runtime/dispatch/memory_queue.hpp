@@ -39,6 +39,19 @@ public:
     return leases[product];
   }
 
+  std::vector<leased_task> leases_of(uint32_t product) override {
+    std::vector<leased_task> out;
+    for (auto& [id, x] : granted)
+      if (id.product == product)
+        out.push_back({id, x.first, now - x.second, traits_of(id)});
+    return out;
+  }
+
+  task_traits traits_of(const task_id& id) override {
+    auto i = traits.find(id.sequence);
+    return i == traits.end() ? task_traits{} : i->second;
+  }
+
   bool is_leased(const task_id& id) override {
     return leased_tasks.contains(id.sequence);
   }
@@ -65,6 +78,14 @@ public:
   std::map<std::pair<uint32_t, std::string>, uint32_t> leased;
 
   holdings leases;
+
+  /// By sequence number.
+  std::map<uint64_t, task_traits> traits;
+
+  /// The class of each leased task, and when its lease was granted.
+  std::map<task_id, std::pair<uint32_t, std::chrono::milliseconds>> granted;
+
+  std::chrono::milliseconds now{0};
 
   /// Sequence numbers of the leased tasks.
   std::set<uint64_t> leased_tasks;

@@ -28,6 +28,9 @@ public:
     int64_t takes_ms = 0;
     uint32_t shard = 0;
     uint32_t product = 1;
+    int priority = 0;
+    std::vector<pool_limit> pools{};
+    task_traits traits{};
     /// When the task started; -1 while it waits.
     int64_t started_ms = -1;
     /// The index of the node that runs the task.
@@ -72,8 +75,8 @@ public:
     ++x.term;
     x.leader->set_limits(limits_);
     x.dispatch_from_ms = now_ms + 1'000;
-    for (auto& [size, task_class] : x.classes)
-      x.leader->define_class(task_class, "exec", {}, size);
+    for (auto& [needs, task_class] : x.classes)
+      x.leader->define_class(task_class, "exec", {}, needs.first, needs.second);
     for (auto& [pair, unused] : x.queue.waiting)
       x.leader->mark_ready(pair.first, pair.second);
     for (size_t i = 0; i < nodes_.size(); ++i)
@@ -87,9 +90,12 @@ public:
     for (uint32_t i = 0; i < x.size.gpus; ++i)
       devices.push_back(std::to_string(i));
     x.pool = std::make_unique<slot_pool>(x.size.slots, x.size.ram_mib, devices);
-    for (auto& y : tasks)
-      if (y.is_running && y.node == number)
+    for (size_t i = 0; i < tasks.size(); ++i)
+      if (auto& y = tasks[i]; y.is_running && y.node == number) {
+        y.has.listing = 0;
         x.pool->occupy(y.has);
+        publish_end(i);
+      }
     for (uint32_t i = 0; i < shards_.size(); ++i)
       x.pool->join();
     for (uint32_t i = 0; i < shards_.size(); ++i)
@@ -146,6 +152,7 @@ private:
     /// When the last message arrives, in each direction.
     int64_t to_leader_ms = 0;
     int64_t to_node_ms = 0;
+    uint64_t running_version = 0;
   };
 
   struct node {
@@ -162,12 +169,28 @@ private:
     /// The leader dispatches nothing before this time.
     int64_t dispatch_from_ms = 0;
     memory_queue queue;
-    /// The id of the task class for each task size.
-    std::map<resources, uint32_t> classes;
+    /// The id of the task class for each task size and list of pools.
+    std::map<std::pair<resources, std::vector<pool_limit>>, uint32_t> classes;
   };
 
   static worker_key key_of(size_t node) {
     return {std::to_string(node), 1};
+  }
+
+  task_id id_of(size_t index) const {
+    return {tasks[index].product, 1, index};
+  }
+
+  void publish_end(size_t index) {
+    auto& x = tasks[index];
+    auto end = x.traits.latest_end(std::chrono::milliseconds{x.started_ms}, {});
+    if (end != unknown_time)
+      nodes_[x.node].pool->list(x.has, {id_of(index), x.size, end});
+  }
+
+  void set_time(shard& x) const {
+    x.queue.now = std::chrono::milliseconds{now_ms};
+    x.leader->set_time(x.queue.now);
   }
 
   /// Delivers a message after a random delay, but not before the previous
@@ -181,10 +204,13 @@ private:
     auto& x = tasks[index];
     auto& to = shards_[x.shard];
     auto next = static_cast<uint32_t>(to.classes.size() + 1);
-    auto task_class = to.classes.try_emplace(x.size, next).first->second;
-    queue_position at{0, 1, index};
+    auto task_class
+      = to.classes.try_emplace({x.size, x.pools}, next).first->second;
+    queue_position at{x.priority, 1, index};
+    if (x.traits != task_traits{})
+      to.queue.traits[index] = x.traits;
     to.queue.waiting[{x.product, task_class}].insert(at);
-    to.leader->define_class(task_class, "exec", {}, x.size);
+    to.leader->define_class(task_class, "exec", {}, x.size, x.pools);
     to.leader->mark_ready(x.product, task_class, at);
     dispatch_soon(x.shard);
   }
@@ -193,6 +219,7 @@ private:
     auto& x = nodes_[n].links[s];
     x = {x.serial + 1};
     shards_[s].leader->withdraw(key_of(n));
+    shards_[s].leader->forget_reports(key_of(n));
     nodes_[n].pool->save(s, {});
     pull_all(n);
   }
@@ -203,11 +230,17 @@ private:
       auto& pool = *nodes_[n].pool;
       holdings taken;
       auto slots = pool.share(&taken);
+      std::optional<running_report> running;
+      if (auto attempts = pool.running_since(x.running_version))
+        running = {std::move(*attempts)};
       send(x.to_leader_ms, [=, this, &x, serial = x.serial, seen = x.seen,
                             update = pool.news_for(s)] {
         if (serial != x.serial)
           return;
         x.credit.pulled(slots, seen, taken);
+        set_time(shards_[s]);
+        shards_[s].leader->hear_running(key_of(n), running,
+                                        {seen, x.credit.sent()});
         shards_[s].leader->offer(key_of(n), {"exec"}, {}, x.credit.available());
         shards_[s].leader->hear_holdings(key_of(n), x.credit.held());
         shards_[s].leader->hear(key_of(n), update);
@@ -232,7 +265,7 @@ private:
     for (uint32_t to = 0; to < shards_.size(); ++to)
       if (to != s)
         after(3, [=, this] {
-          shards_[to].leader->set_time(std::chrono::milliseconds{now_ms});
+          set_time(shards_[to]);
           shards_[to].leader->hear(demand);
           dispatch_soon(to);
         });
@@ -246,6 +279,9 @@ private:
       auto& all = shards_[x.shard].queue.leases[x.product];
       all = all.less(x.size);
       shards_[x.shard].queue.leased_tasks.erase(index);
+      shards_[x.shard].queue.granted.erase(id_of(index));
+      for (auto& pool : x.pools)
+        --shards_[x.shard].queue.leased[{x.product, pool.name}];
       if (shards_[x.shard].leader->lease_ended(x.product))
         dispatch_soon(x.shard);
     });
@@ -254,7 +290,7 @@ private:
   void dispatch(uint32_t s) {
     auto& x = shards_[s];
     x.is_dispatch_scheduled = false;
-    x.leader->set_time(std::chrono::milliseconds{now_ms});
+    set_time(x);
     if (x.leader->has_waiting() && !std::exchange(x.is_demand_scheduled, true))
       after(demand_interval_ms, [this, s] { broadcast_demand(s); });
     if (now_ms < x.dispatch_from_ms)
@@ -268,7 +304,11 @@ private:
         return;
       for (auto& pick : picks) {
         x.queue.waiting[{pick.id.product, pick.task_class}].erase(
-          {0, 1, pick.id.sequence});
+          {tasks[pick.id.sequence].priority, 1, pick.id.sequence});
+        x.queue.granted[pick.id]
+          = {pick.task_class, std::chrono::milliseconds{now_ms}};
+        for (auto& pool : tasks[pick.id.sequence].pools)
+          ++x.queue.leased[{pick.id.product, pool.name}];
         x.queue.leases[pick.id.product] += tasks[pick.id.sequence].size;
         x.queue.leased_tasks.insert(pick.id.sequence);
         if (x.leader->settled(pick.id, true))
@@ -316,6 +356,7 @@ private:
     x.node = n;
     x.started_ms = now_ms;
     x.is_running = true;
+    publish_end(index);
     --waiting;
     in_use += x.size;
     held[x.product] += x.size;

@@ -99,13 +99,27 @@ CAF_TEST(a product at its cap can only move its own tasks) {
   CAF_CHECK(moves({2, 1, 1, 5}) == "4");
 }
 
-CAF_TEST(the only GPU changes hands once and not back) {
+CAF_TEST(
+  the only GPU goes to a product without tasks unless that is preemptible) {
   const resources gpu{1, 0, 1};
   run(1, gpu);
   CAF_CHECK(moves({2, 1, gpu}) == "1");
   CAF_CHECK(moves({2, 1, gpu, 0, 1, true}).empty());
-  attempts[0].has_moved = true;
-  CAF_CHECK(moves({2, 1, gpu}).empty());
+}
+
+CAF_TEST(holding the only GPU costs a product no slots) {
+  run(1, {1, 0, 1});
+  run(1);
+  fill(2, 2);
+  CAF_CHECK(moves({2, 1, 1}).empty());
+}
+
+CAF_TEST(an idle Python process yields first but not to its own pool) {
+  fill(1, 4);
+  attempts[2].idle_in_pool = "a";
+  CAF_CHECK(moves({2, 1, 1}) == "3");
+  CAF_CHECK(moves({1, 1, 1, -9, 1, true, "b"}) == "3");
+  CAF_CHECK(moves({1, 1, 1, 0, 1, true, "a"}).empty());
 }
 
 CAF_TEST(tasks that never end stop moving each other) {

@@ -42,6 +42,8 @@ log = logging.getLogger("coppice")
 #: The task kind of the calls in a pool's queue.
 KIND = "private-queue"
 POLL_SECONDS = 1
+#: A process that has had no call for this long reports "idle". The cluster then preempts it for any other task.
+YIELD_SECONDS = 5
 #: The attempt fails if no gateway answers within this time, so the caller learns that workers cannot reach one.
 FIRST_ANSWER_SECONDS = 10
 #: Maximum total size of the cached large values that the current call does not need.
@@ -151,6 +153,7 @@ class PoolProcess:
         self.request = {"client": task, "kinds": [KIND], "queue": setup["queue"], "product": product,
                         "wait": f"{POLL_SECONDS}s"}
         self.key, self.active_at = uuid.uuid4().hex, 0.0
+        self.is_idle = False
         self.work = CallRunner(setup, home, product)
         self.stop_request = pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted")
 
@@ -163,19 +166,28 @@ class PoolProcess:
             self.active_at = time.monotonic()
             while time.monotonic() - self.active_at < self.idle_seconds:
                 if self.stop_request.exists():
+                    if self.is_idle:
+                        break  # A preempted process would be queued again, and take its slot back.
                     self.allow_stop()
                     time.sleep(0.5)
                 elif not runner.is_usable():
                     runner.close()
                     runner = self.start_runner()
                 elif not (lease := self.next_lease()):
+                    self.report_idle(time.monotonic() - self.active_at >= YIELD_SECONDS)
                     continue
                 else:
+                    self.report_idle(False)
                     self.run(lease, runner)
                 self.active_at = time.monotonic()
         finally:
             runner.close()
         return 0
+
+    def report_idle(self, is_idle: bool) -> None:
+        if is_idle != self.is_idle:
+            self.is_idle = is_idle
+            self.channel.progress(0, "idle" if is_idle else "running calls")
 
     def allow_stop(self) -> None:
         """Saves a dummy checkpoint, which tells the node that this process may be stopped."""

@@ -1,0 +1,102 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "runtime/dispatch/promotion_book.hpp"
+#include "runtime/dispatch/waiting_state.hpp"
+
+#include <map>
+#include <set>
+#include <unordered_map>
+
+namespace coppice::dispatching {
+
+/// Keeps queues, lanes and shapes in scheduling order. Whatever cannot start is
+/// taken out of that order, and costs nothing until its owner puts it back.
+class waiting_line {
+public:
+  waiting_line(share_book& shares, const promotion_book& promotions)
+    : shares_(shares),
+      promotions_(promotions) {}
+
+  // -- queues -----------------------------------------------------------------
+
+  /// Returns the queue of a product and class, which is empty if it is new.
+  task_queue& queue_of(uint32_t product, uint32_t task_class,
+                       const class_state& x);
+
+  /// Makes *x* ready, because it has a new task behind *after*.
+  void add(task_queue& x, const cursor& after);
+
+  /// Records that *x* has no more tasks.
+  void drop(task_queue& x);
+
+  /// Leaves *x* out until `wake` is called for *in*, or a task arrives.
+  void park(task_queue& x, task_queue::phase why, parked_queues& in);
+
+  void wake(parked_queues& xs);
+
+  /// Moves *x* to where its cursor is, if it competes with other queues.
+  /// @returns Whether it has moved.
+  bool sort(task_queue& x);
+
+  // -- lanes and shapes -------------------------------------------------------
+
+  void suspend(lane& x);
+
+  /// Ends a suspension, and applies a rank that may have improved.
+  void resume(lane& x);
+
+  void set_phase(task_shape& x, task_shape::phase to);
+
+  /// Wakes all shapes that are asleep.
+  void wake_shapes();
+
+  /// Returns the lane whose turn it is; null if there is none.
+  lane* next();
+
+  // -- properties -------------------------------------------------------------
+
+  /// Returns null for a product that has never had a waiting task.
+  product_state* find(uint32_t product);
+
+  /// Returns the products that have ready queues.
+  std::vector<product_state*> ready_products() const;
+
+  const std::map<turn, task_shape*>& turns() const {
+    return turns_;
+  }
+
+  /// Returns the number of queues that are not known to be empty.
+  size_t queues() const {
+    return queues_;
+  }
+
+  /// Returns whether the first task of *x* is promoted.
+  bool is_promoted(const lane& x) const;
+
+  share_book::rank rank_of(const lane& x) const;
+
+private:
+  /// Changes the phase of *x*, and sorts it in by its cursor.
+  void move(task_queue& x, task_queue::phase to);
+
+  /// Records that a lane has gained its first ready queue, or lost its last.
+  void count_ready(lane& x, bool is_ready);
+
+  /// Gives a lane, and then its shape, the place that it should have.
+  void update(lane& x);
+
+  void update(task_shape& x);
+
+  share_book& shares_;
+  const promotion_book& promotions_;
+  std::unordered_map<uint32_t, product_state> products_;
+  std::map<uint32_t, product_state*> ready_products_;
+  std::map<turn, task_shape*> turns_;
+  std::set<task_shape*> asleep_;
+  size_t queues_ = 0;
+};
+
+} // namespace coppice::dispatching

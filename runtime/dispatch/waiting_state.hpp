@@ -1,0 +1,224 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// What the dispatcher knows about waiting tasks. A *queue* has the tasks of one
+// product and class. Classes that differ only in their pools have the same
+// *shape*, and the queues of one product and shape form a *lane*. So one
+// decision about workers covers a whole shape, and one about caps a whole lane.
+
+#pragma once
+
+#include "runtime/dispatch/pool_limit.hpp"
+#include "runtime/dispatch/queue_reader.hpp"
+#include "runtime/share/share_book.hpp"
+#include "runtime/spec/label_rules.hpp"
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+namespace coppice::dispatching {
+
+struct lane;
+struct profile;
+struct task_queue;
+
+/// A place between the tasks of a queue; `nullopt` is before all of them.
+using cursor = std::optional<queue_position>;
+
+/// Returns the position right before *x*, with nothing in between.
+queue_position just_before(const queue_position& x);
+
+struct by_first_task {
+  bool operator()(const task_queue* x, const task_queue* y) const;
+};
+
+/// Queues of one product, ordered by `task_queue::sorted_at`.
+using queue_order = std::set<task_queue*, by_first_task>;
+
+/// Queues that are not visited until the same event.
+using parked_queues = std::set<task_queue*>;
+
+/// A task in a queue.
+struct queued_task {
+  task_id id() const;
+
+  task_queue* queue = nullptr;
+  queue_position at;
+  /// Read only when they are needed.
+  std::optional<task_traits> traits{};
+};
+
+/// Position of a shape in the scheduling order; the smallest is next.
+struct turn {
+  /// Rank of the shape's first lane. It may be too low, since ranks are raised
+  /// lazily.
+  share_book::rank rank;
+  /// A lower bound on the position of that lane's first task.
+  cursor after{};
+  uint32_t shape = 0;
+
+  auto operator<=>(const turn&) const = default;
+};
+
+/// What tasks need from a worker.
+struct task_shape {
+  enum class phase : uint8_t {
+    active,
+    /// Fits on no worker in this round.
+    blocked,
+    /// Is not visited until resources become free; see `profile::sleepers`.
+    asleep,
+  };
+
+  bool matches(const std::vector<std::string>& kinds,
+               const std::vector<std::string>& offered) const;
+
+  /// Returns what one task adds to its product's allocation.
+  resources charge() const {
+    return is_private_queue ? resources{} : size;
+  }
+
+  /// Returns whether its tasks go to the fullest worker on which they fit.
+  bool is_packed() const {
+    return size.slots > 1 || size.gpus > 0;
+  }
+
+  uint32_t number = 0;
+  std::string kind;
+  resources size;
+  std::vector<std::string> labels;
+  std::vector<label_rule> rules;
+  /// Rule that could not be parsed, so no node meets it.
+  std::string bad_rule;
+  bool is_private_queue = false;
+  bool is_preemptible = false;
+  /// Its tasks wait in another shard.
+  bool is_foreign = false;
+  /// Profiles of the workers that can run it.
+  std::set<profile*> matching;
+
+  /// The lanes that have ready queues and are not suspended.
+  std::map<share_book::rank, lane*> lanes;
+  phase state = phase::active;
+  /// Its place in the line, while it is active and has lanes.
+  std::optional<turn> at;
+
+  /// Whether some worker is large enough, and the capacity version of that.
+  std::optional<std::pair<bool, uint64_t>> is_runnable;
+  /// The queues that wait for such a worker.
+  parked_queues unrunnable;
+  /// Number of the reservation of one of its tasks; 0 if none has one.
+  uint64_t reservation = 0;
+  /// How often a reservation got stuck since a task of the shape last started.
+  uint32_t stuck = 0;
+};
+
+struct class_state {
+  task_shape* shape = nullptr;
+  std::vector<pool_limit> pools;
+};
+
+/// The first waiting task of a pool or a cap, and since when it has kept others
+/// from starting.
+struct quota_wait {
+  cursor at;
+  std::chrono::milliseconds since{0};
+};
+
+struct pool_state {
+  std::string name;
+  /// The queues that are ready, or wait for a pool.
+  queue_order queues;
+  /// Number of picks in flight.
+  uint32_t picked = 0;
+  /// The queues for which the pool is full, and the highest of their limits.
+  parked_queues full;
+  uint32_t full_at = 0;
+  quota_wait wait;
+};
+
+/// The first tasks of a queue that may be able to pass a reservation.
+struct lookahead {
+  /// Highest priority first, then shortest limit first.
+  std::vector<queued_task> tasks;
+  /// The last task that was read, unless the queue ended before the bound.
+  cursor last;
+  std::chrono::milliseconds read_at{0};
+};
+
+struct task_queue {
+  enum class phase : uint8_t {
+    empty,
+    ready,
+    /// Parked, but it keeps its place in its pools.
+    awaits_pool,
+    /// Parked: its tasks could not start even if nothing else ran.
+    barred,
+  };
+
+  struct place {
+    pool_state* pool;
+    uint32_t limit;
+  };
+
+  uint32_t product = 0;
+  uint32_t task_class = 0;
+  task_shape* shape = nullptr;
+  lane* in = nullptr;
+  std::vector<place> pools;
+  phase state = phase::empty;
+  parked_queues* parked_in = nullptr;
+  /// All tasks up to here are in flight or no longer waiting.
+  cursor after;
+  /// Follows *after* lazily.
+  cursor sorted_at;
+  /// For a queue of another shard: its first task.
+  queue_position foreign_first;
+  /// Shared with a search, during which the queue may be dropped.
+  std::shared_ptr<lookahead> ahead;
+};
+
+struct product_state;
+
+struct lane {
+  task_shape* shape = nullptr;
+  product_state* product = nullptr;
+  /// The ready queues.
+  queue_order queues;
+  /// Left out for this round, or until its product's cap may admit it.
+  bool is_suspended = false;
+  /// Its key in `task_shape::lanes`, while it is there.
+  std::optional<share_book::rank> rank;
+};
+
+struct product_state {
+  uint32_t number = 0;
+  /// By class, shape and name. Like classes, these are never removed.
+  std::map<uint32_t, task_queue> queues;
+  std::map<uint32_t, lane> lanes;
+  std::map<std::string, pool_state> pools;
+
+  /// The lanes that have ready queues, by shape.
+  std::map<uint32_t, lane*> ready_lanes;
+  /// The ready queues that count towards caps, of this shard and of others.
+  queue_order own;
+  queue_order foreign;
+
+  /// The pools that have parked queues because they are full.
+  std::set<pool_state*> full_pools;
+  /// The queues that leave a place in a pool to an earlier task.
+  parked_queues yielding;
+  quota_wait cap_wait;
+};
+
+inline task_id queued_task::id() const {
+  return {queue->product, at.binding, at.sequence};
+}
+
+} // namespace coppice::dispatching
