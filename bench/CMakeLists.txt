@@ -21,13 +21,15 @@ else()
 endif()
 
 # These need no cluster. The curves of `ageing` are those of the unit tests.
-foreach(name ageing placement)
+foreach(name ageing job_replay placement)
   add_executable(${name} ${name}.cpp)
   target_link_libraries(${name} PRIVATE coppice::runtime)
   coppice_use_headers(${name})
 endforeach()
 target_compile_definitions(ageing PRIVATE COPPICE_TRACES="${CMAKE_CURRENT_SOURCE_DIR}/traces")
 coppice_add_test(bench.ageing COMMAND ageing 1 1)
+coppice_add_test(bench.job_replay
+  COMMAND job_replay ${CMAKE_CURRENT_SOURCE_DIR}/job_logs/sample.swf --workers 1)
 coppice_add_test(bench.placement COMMAND placement 400 1)
 
 # Benchmarks of whole processes; they need the harness of the process tests.
