@@ -38,6 +38,7 @@ extern const command events_command_info;
 extern const command managers_command_info;
 extern const command manager_command_info;
 extern const command backup_command_info;
+extern const command bench_command_info;
 extern const command shards_command_info;
 extern const command products_command_info;
 extern const command product_command_info;

@@ -71,7 +71,7 @@ std::vector<command_group> command_groups() {
       release_command_info, regenerate_command_info, regenerations_command_info,
       forget_command_info, stop_command_info, events_command_info,
       managers_command_info, manager_command_info, shards_command_info,
-      backup_command_info}},
+      backup_command_info, bench_command_info}},
     {"Debug a node",
      {shell_command_info, tree_command_info, top_command_info,
       inspect_command_info, trace_command_info, restart_command_info,

@@ -149,6 +149,9 @@ CAF_TEST(what is not understood is named in one line) {
   says({"token", "revoke", "a", "--role=admin"}, "only works with create");
   says({"backup"}, "file is missing");
   says({"backup", "a", "b"}, "'b'");
+  says({"bench", "all"}, "'all'");
+  says({"bench", "--duration=2m"}, "--duration");
+  says({"bench", "--product=a b"}, "product");
   says({"progress"}, "percentage");
   says({"progress", "much"}, "percentage");
   says({"progress", "--connect=h:1", "4"}, "--connect");

@@ -32,6 +32,12 @@ def lint(packages):
     print("lintian finds no error")
 
 
+def try_bench(folder, packages):
+    subprocess.run(["tar", "-xf", next(packages.glob("*.tar.gz")), "-C", folder], check=True)
+    subprocess.run([ROOT / "tests/process/trials/bench_trial.py", folder / "coppice/bin/coppice", "--full"], check=True)
+    print("coppice bench runs from the unpacked tarball against three managers with TLS.")
+
+
 def build_with_sdk(clean, packages):
     clean.install("g++", "cmake", "make", *packages.glob("coppice-dev_*.deb"))
     shutil.copytree(ROOT / "examples/own-node", clean.folder / "own-node")
@@ -98,6 +104,7 @@ def main(packages, older):
     sys.stdout.reconfigure(line_buffering=True)
     lint(packages)
     with tempfile.TemporaryDirectory(prefix="coppice-package-") as name:
+        try_bench(pathlib.Path(name), packages)
         try_debian_12(pathlib.Path(name), packages, older)
         try_debian_13(pathlib.Path(name), packages)
 
