@@ -242,4 +242,28 @@ result<> add_hosts(session& self, std::vector<job_record>& jobs) {
   return ok();
 }
 
+result<> add_start_times(session& self, std::vector<job_record>& jobs) {
+  constexpr size_t max_queries_per_product = 100;
+  std::multimap<int, job_record*, std::greater<>> line;
+  for (auto& x : jobs)
+    if (x.state == "PENDING" && x.fields["reason"] == "Resources")
+      line.emplace(x.priority, &x);
+  std::map<uint32_t, size_t> queries;
+  for (auto& [priority, x] : line) {
+    if (++queries[x->task.product] > max_queries_per_product)
+      continue;
+    proto::Request request;
+    request.mutable_explain()->set_id(to_string(x->first_task));
+    auto reply = self.ask(std::move(request));
+    if (!reply && reply.error().code != ec::not_found)
+      return reply.error();
+    if (!reply || reply.value().explain().start_ms() == 0)
+      continue;
+    auto& start = reply.value().explain();
+    x->fields["starttime"] = format_date(start.start_ms() / 1'000);
+    x->fields["schednodes"] = start.start_node();
+  }
+  return ok();
+}
+
 } // namespace coppice::slurm

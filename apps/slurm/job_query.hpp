@@ -44,4 +44,8 @@ result<std::vector<proto::Task>> get_tasks(session& self, const words& ids);
 /// Sets the field `host` of *jobs* to the machine of their node.
 result<> add_hosts(session& self, std::vector<job_record>& jobs);
 
+/// Sets the fields `starttime` and `schednodes` of the pending jobs whose start
+/// is known. Only the first jobs of each product are considered.
+result<> add_start_times(session& self, std::vector<job_record>& jobs);
+
 } // namespace coppice::slurm

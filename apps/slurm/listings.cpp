@@ -40,9 +40,10 @@ parsed_options with_default(parsed_options options, const char* variable,
 const option_table& squeue_options() {
   static const option_table out{
     "all|a array|r format|o= Format|O= jobs|j= local long|l me name|n= "
-    "nodelist|nodes|w= noheader|h partition|p= sort|S= states|t= user|users|u=",
+    "nodelist|nodes|w= noheader|h partition|p= sort|S= start states|t= "
+    "user|users|u=",
     "clusters|cluster|M= federation hide noconvert verbose|v",
-    "account|A= iterate|i= json licenses|L= qos|q= reservation|R= start "
+    "account|A= iterate|i= json licenses|L= qos|q= reservation|R= "
     "steps|s? yaml"};
   return out;
 }
@@ -56,6 +57,8 @@ command_result squeue(session& self, const parsed_options& options) {
   wanted.expands_arrays = options.has("array");
   if (options.has("states"))
     wanted.ended_since = std::time(nullptr) - min_job_age;
+  else if (options.has("start"))
+    wanted.states = {"PENDING"};
   auto jobs = find_jobs(self, wanted);
   if (jobs && jobs.value().empty() && wanted.jobs.size() == 1) {
     // Workflow tools interpret this error as the end of the job.
@@ -68,8 +71,8 @@ command_result squeue(session& self, const parsed_options& options) {
       return 1;
     }
   }
-  auto shown
-    = with_default(options, "SQUEUE_FORMAT", {"format", "Format", "long"});
+  auto shown = with_default(options, "SQUEUE_FORMAT",
+                            {"format", "Format", "long", "start"});
   auto shows_host = shown.text("format").find('B') != std::string::npos
                     || shown.has("Format");
   if (auto added = !jobs        ? jobs.error()
@@ -77,6 +80,9 @@ command_result squeue(session& self, const parsed_options& options) {
                                 : result<>{ok()};
       !added)
     return added.error();
+  if (options.has("start"))
+    if (auto added = add_start_times(self, jobs.value()); !added)
+      return added.error();
   if (options.has("long") && !options.has("noheader"))
     std::cout << format_date(std::time(nullptr), "%a %b %d %T %Y") << '\n';
   return print_table(render_queue(jobs.value(), shown));

@@ -210,7 +210,8 @@ job_record describe(const proto::Task& x, const task_id& array,
                     const std::string& index, int64_t now) {
   auto id = parse_task_id(x.id());
   job_record out;
-  out.task = id ? id.value() : task_id{};
+  out.first_task = out.task = id ? id.value() : task_id{};
+  out.priority = x.spec().priority();
   out.state = state_of(x);
   out.attempt = x.attempt();
   variables env;
@@ -322,7 +323,11 @@ describe_array(const proto::Task& job,
     if (is_throttled && reason == "Resources")
       reason = "JobArrayTaskLimit";
   };
+  auto id_of = [&](uint32_t piece) {
+    return task_id{array.product, array.binding, array.sequence + 1 + piece};
+  };
   std::vector<uint32_t> rest;
+  uint32_t first_of_rest = 0;
   for (uint32_t i = 0; i < indexes.size(); ++i) {
     if (!view.indexes.empty()
         && !std::ranges::binary_search(view.indexes, indexes[i]))
@@ -331,15 +336,18 @@ describe_array(const proto::Task& job,
     if (piece != pieces.end() && has_own_record(job, piece->second)) {
       add(piece->second, std::to_string(indexes[i]));
     } else if (view.expands || !view.indexes.empty()) {
-      unstarted.set_id(to_string(
-        task_id{array.product, array.binding, array.sequence + 1 + i}));
+      unstarted.set_id(to_string(id_of(i)));
       add(unstarted, std::to_string(indexes[i]));
     } else {
+      if (rest.empty())
+        first_of_rest = i;
       rest.push_back(indexes[i]);
     }
   }
-  if (!rest.empty())
+  if (!rest.empty()) {
     add(unstarted, '[' + format_index_ranges(rest) + limit + ']');
+    out.back().first_task = id_of(first_of_rest);
+  }
   return out;
 }
 

@@ -14,6 +14,9 @@ namespace coppice::slurm {
 /// elements that have not started.
 struct job_record {
   task_id task;
+  /// The task that starts next: *task*, or the first of several elements.
+  task_id first_task;
+  int priority = 0;
   /// Such as "RUNNING".
   std::string state;
   /// Unix times in seconds; 0: not yet.

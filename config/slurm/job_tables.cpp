@@ -30,6 +30,7 @@ constexpr listing_field queue_fields[] = {
   {'r', "Reason",        "REASON",           "reason"},
   {'R', "ReasonList",    "NODELIST(REASON)", "nodeorreason"},
   {'N', "NodeList",      "NODELIST",         "node"},
+  {'Y', "SchedNodes",    "SCHEDNODES",       "schednodes"},
   {'B', "BatchHost",     "EXEC_HOST",        "host"},
   {'D', "NumNodes",      "NODES",            "nodes"},
   {'C', "NumCPUs",       "CPUS",             "cpus"},
@@ -136,11 +137,11 @@ constexpr std::string_view job_details[] = {
 result<listing_layout> queue_layout(const parsed_options& options) {
   if (options.has("Format"))
     return parse_named_format(options.text("Format"), queue_fields);
-  return parse_percent_format(
-    options.text("format", options.has("long")
-                             ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
-                             : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R"),
-    queue_fields);
+  auto* usual
+    = options.has("start")  ? "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
+      : options.has("long") ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
+                            : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
+  return parse_percent_format(options.text("format", usual), queue_fields);
 }
 
 /// Parses NAME or NAME%WIDTH. A prefix of the name is enough.
@@ -194,13 +195,13 @@ result<std::string> render_queue(const std::vector<job_record>& jobs,
   for (auto& job : jobs) {
     auto& row = rows.emplace_back(job.fields);
     row["null"] = "(null)";
+    row.try_emplace("schednodes", "(null)");
     row["nodeorreason"] = job.started == 0 || row["reason"] != "None"
                             ? '(' + row["reason"] + ')'
                             : row["node"];
   }
-  auto sorted = layout
-                  ? sort_rows(rows, options.text("sort", "P,t,i"), queue_fields)
-                  : layout.error();
+  auto order = options.text("sort", options.has("start") ? "S,i" : "P,t,i");
+  auto sorted = layout ? sort_rows(rows, order, queue_fields) : layout.error();
   if (!sorted)
     return sorted.error();
   auto out

@@ -97,6 +97,8 @@ const People = ({ task: { owner, actions = [] } }) => html`
 /** @param {{task: import('../words.js').Json, reasons?: import('../words.js').Json}} props */
 const Notes = ({ task, reasons }) => html`
   ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
+  ${task.state === 'WAITING' && reasons?.startMs
+    && html`<p>Expected to start on ${reasons.startNode} by ${date(reasons.startMs)}.</p>`}
   ${task.result && html`<p>Result: ${task.result}</p>`}
   ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
   ${task.warning && html`<p>Warning: ${task.warning}</p>`}

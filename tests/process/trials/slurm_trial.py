@@ -6,6 +6,7 @@
 """Dependencies, attempt timeouts and Slurm's jobs, through kills of nodes."""
 
 import json
+import time
 
 import side_by_side
 from clocked_cluster import eventually
@@ -110,7 +111,33 @@ def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
             assert done.returncode != 0 and not done.stdout and done.stderr.count("\n") == 1, done
 
 
+def only_short_jobs_pass_a_reservation(binary, folder, port):
+    def submit(options, script="sleep 999"):
+        return x.shell(f"sbatch --parsable {options} --wrap '{script}'")
+
+    def start_time():
+        text = x.shell(f"squeue --start -h -j {large} -o '%S %Y'")
+        return text.endswith(" n1") and int(x.shell(f"date +%s -d {text.split()[0]}"))
+
+    with SlurmCluster(binary, folder, port) as x:
+        began = time.time()
+        first = submit("-t 60")
+        x.await_state(first, "RUNNING")
+        large = submit("--exclusive --array=1-2", "echo large >>ledger")
+        long = submit("-t 90 -J long", "echo long >>ledger")
+        assert began + 3590 < eventually(start_time, "a start time") < time.time() + 3700
+        assert "--attempt-timeout 5" in x.ask("explain", "long")
+        x.await_state(submit("-t 30", "echo short >>ledger"), "COMPLETED")
+        x.kill_leader().start()
+        x.await_health()
+        assert began + 3590 < eventually(start_time, "a start time from the next leader") < time.time() + 3700
+        x.shell(f"scancel {first}")
+        x.await_state(long, "COMPLETED")
+        assert x.shell("cat ledger").split() == ["short", "large", "large", "long"]
+
+
 side_by_side.main([dependencies_survive_a_kill_of_the_leader, a_task_saves_and_continues_at_its_attempt_timeout,
                    a_lost_job_restarts_unless_it_has_no_requeue, a_job_requeues_itself,
                    a_job_gets_all_memory_right_after_a_restart_of_the_leader, sinfo_fails_without_a_leader,
-                   a_job_is_an_ordinary_task_with_private_variables, a_last_try_does_not_wait_for_an_excluded_node])
+                   a_job_is_an_ordinary_task_with_private_variables, a_last_try_does_not_wait_for_an_excluded_node,
+                   only_short_jobs_pass_a_reservation])
