@@ -19,7 +19,7 @@ target_compile_options(slow_disk PRIVATE -fno-sanitize=all)
 target_link_options(slow_disk PRIVATE -fno-sanitize=all)
 add_dependencies(coppice_process_support slow_disk)
 
-foreach(name beating ledger)
+foreach(name beating faulty ledger)
   add_executable(${name}-node support/${name}_node.cpp)
   target_link_libraries(${name}-node PRIVATE coppice::sdk)
 endforeach()
@@ -61,7 +61,7 @@ add_executable(schedule_probe "${PROJECT_SOURCE_DIR}/tests/runtime/trigger/sched
 target_link_libraries(schedule_probe PRIVATE coppice::runtime)
 
 coppice_use_headers(
-  coppice_process_support beating-node ledger-node coppice_trial ${trials})
+  coppice_process_support beating-node faulty-node ledger-node coppice_trial ${trials})
 
 # Shorter limits need a quiet machine: a node that gets no processor for 300 ms
 # is silent as well.
@@ -93,9 +93,11 @@ coppice_add_test(process.disks_trial NEEDS bad_disk
 coppice_add_test(process.damage_trial
   COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 1)
 foreach(name visitor secrets resources sharing people fleet daemons inputs registry names running members neighbours
-    slurm slurm_answers shell output renewal resume slips state takeover change setups stop)
+    slurm slurm_answers shell output renewal resume slips state takeover change setups stop bench supervision)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
+coppice_add_test(process.user_code_trial NEEDS faulty-node
+  COMMAND trials/user_code_trial.py ${coppice} $<TARGET_FILE:faulty-node>)
 coppice_add_test(process.networks_pairs_trial COMMAND trials/networks_trial.py ${coppice} pairs)
 coppice_add_test(process.networks_bulk_trial COMMAND trials/networks_trial.py ${coppice} bulk)
 foreach(part secure renewals switch)
