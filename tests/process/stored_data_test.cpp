@@ -105,7 +105,11 @@ struct fixture : stored_data {
   /// a calendar of its own, and another a full queue.
   void check_format_28() {
     start();
-    check_tasks(formats / "28/tasks.json", 4);
+    check_tasks(formats / "28/tasks.json", 7);
+    CAF_CHECK(says({"task", "child"}, "1.1.6"));
+    CAF_CHECK(says({"task", "culprit"}, "has crashed a node"));
+    CAF_CHECK(
+      says({"service", "show", "counter"}, R"("hangTimeoutMs":"420000")"));
     CAF_CHECK(says({"task", "1.1.1"}, "before its last change"));
     CAF_CHECK_EQUAL(coppice({"retry", "1.1.2"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "1.1.2"}).code, 0);
@@ -130,7 +134,7 @@ constexpr int64_t format_26_at = 1'798'731'721;
 
 constexpr int64_t format_27_at = 1'798'832'531;
 
-constexpr int64_t format_28_at = 1'798'943'058;
+constexpr int64_t format_28_at = 1'798'957'938;
 
 } // namespace
 
