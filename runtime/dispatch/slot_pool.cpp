@@ -62,6 +62,11 @@ void slot_pool::leave() {
   --machine_->users;
 }
 
+void slot_pool::count_active(int32_t n) {
+  std::lock_guard guard{machine_->mutex};
+  active_users_ += n;
+}
+
 std::optional<booking> slot_pool::take(const resources& size,
                                        uint32_t product) {
   std::lock_guard guard{machine_->mutex};
@@ -172,13 +177,15 @@ uint32_t slot_pool::taken(bool with_adoptable) const {
   return taken_ - static_cast<uint32_t>(with_adoptable ? 0 : adoptable_);
 }
 
-slot_offer slot_pool::share(holdings* held) const {
+slot_offer slot_pool::share(holdings* held, bool is_active) const {
   std::lock_guard guard{machine_->mutex};
   if (held)
     *held = held_;
   slot_offer out{for_tasks()};
   out.idle = idle();
-  out.free = (out.idle.slots + std::max(users_, 1u) - 1) / std::max(users_, 1u);
+  auto n
+    = std::max(is_active ? static_cast<uint32_t>(active_users_) : users_, 1u);
+  out.free = (out.idle.slots + n - 1) / n;
   return out;
 }
 
@@ -207,6 +214,11 @@ slot_pool::running_since(uint64_t& version) const {
   for (auto& [listing, x] : running_)
     out.push_back(x);
   return out;
+}
+
+uint64_t slot_pool::running_version() const {
+  std::lock_guard guard{machine_->mutex};
+  return running_version_;
 }
 
 bool slot_pool::has_gpus() const {

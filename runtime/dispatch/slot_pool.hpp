@@ -61,6 +61,9 @@ public:
   /// Removes a user. It must have given back everything that it took.
   void leave();
 
+  /// Adds *n* to the number of users whose shards have work.
+  void count_active(int32_t n);
+
   /// Takes *size*, or nothing if less is free.
   std::optional<booking> take(const resources& size, uint32_t product = 0);
 
@@ -106,7 +109,9 @@ public:
   /// Returns what one user may offer: at least one slot while any is free,
   /// because the others may have no work.
   /// @param held Receives the allocation of each product at the same moment.
-  slot_offer share(holdings* held = nullptr) const;
+  /// @param is_active The user is among those of `count_active`, which share
+  ///                  the slots only with each other.
+  slot_offer share(holdings* held = nullptr, bool is_active = false) const;
 
   /// Returns the reservations as the leader of *shard* sees them.
   saving_news news_for(uint32_t shard) const;
@@ -115,6 +120,9 @@ public:
   /// @param version Of the caller's list, at first 0. It is updated.
   std::optional<std::vector<running_attempt>>
   running_since(uint64_t& version) const;
+
+  /// Returns the version that `running_since` would give.
+  uint64_t running_version() const;
 
   bool has_gpus() const;
 
@@ -160,6 +168,7 @@ private:
   /// Number of taken slots whose commands a restarted node could adopt.
   int64_t adoptable_ = 0;
   uint32_t users_ = 0;
+  int32_t active_users_ = 0;
   std::atomic<uint64_t> starts_ = 0;
   std::atomic<bool> is_closed_ = false;
 };

@@ -14,7 +14,8 @@ enum class attempt_phase : uint8_t {
   queued,
   /// The attempt has a slot, and its checkpoint is being downloaded.
   loading,
-  /// Another attempt of the same task must end on this node first.
+  /// Another attempt of the same task must end on this node first, or the
+  /// leader must confirm the lease.
   blocked,
   /// The attempt was started. For a command, the environment and the inputs are
   /// being prepared.

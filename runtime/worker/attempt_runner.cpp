@@ -61,6 +61,8 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   auto& x = attempts_.try_emplace(key, key).first->second;
   x.spec = std::move(spec);
   x.exclusive = kind->second.exclusive();
+  if (x.exclusive && is_lease_lapsing_)
+    awaiting_lease_.insert(key);
   x.adoptable = can_adopt && x.is_command() && !x.exclusive
                 && !x.spec->exec().ends_with_node();
   x.owner = what.owner();
@@ -171,7 +173,7 @@ void attempt_runner::return_queued(worker_step& step) {
 
 slot_offer attempt_runner::offer(const worker_step& step,
                                  holdings* held) const {
-  auto out = options_.pool->share(held);
+  auto out = options_.pool->share(held, is_active_);
   // Prefetch tasks only while this runner has attempts.
   if (!attempts_.empty())
     out.free += short_commands_.ahead(options_.slots, step.now);
@@ -187,6 +189,11 @@ slot_offer attempt_runner::offer(const worker_step& step,
       || drain_ != proto::NO_DRAIN || step.is_disk_failing)
     out.free = 0;
   return out;
+}
+
+void attempt_runner::set_active(bool x) {
+  if (std::exchange(is_active_, x) != x)
+    options_.pool->count_active(x ? 1 : -1);
 }
 
 // -- starting -----------------------------------------------------------------
@@ -205,6 +212,8 @@ void attempt_runner::start_or_block(worker_step& step, worker_attempt& x) {
       drop(step, other.key);
     return;
   }
+  if (awaiting_lease_.contains(x.key))
+    return x.enter(attempt_phase::blocked);
   x.enter(attempt_phase::preparing);
   worker_actions::start_run what;
   what.checkpoint = x.checkpoints.take_bytes();

@@ -105,6 +105,10 @@ public:
   ///             queued attempts.
   slot_offer offer(const worker_step& step, holdings* held = nullptr) const;
 
+  /// Records whether the shard has work, which gives it a larger part of the
+  /// free slots.
+  void set_active(bool x);
+
   // -- their events and ends (attempt_runner_events.cpp) ----------------------
 
   void on_run_event(worker_step& step, run_event event);
@@ -123,7 +127,22 @@ public:
   /// Sets the boot time at which exclusive attempts must stop.
   void set_lease_end(std::chrono::nanoseconds x) {
     lease_end_ = x;
+    is_lease_lapsing_ = false;
   }
+
+  /// Records that the lease is no longer renewed. Until `set_lease_end`, new
+  /// exclusive attempts wait for `confirm_lease`.
+  void let_lease_lapse() {
+    is_lease_lapsing_ = true;
+  }
+
+  /// Returns the attempts that wait for `confirm_lease`.
+  std::set<attempt_key> awaiting_lease() const {
+    return awaiting_lease_;
+  }
+
+  /// Lets an attempt start, whose lease the leader has just renewed.
+  void confirm_lease(worker_step& step, const attempt_key& key);
 
   /// Drops the exclusive attempts if their lease may have expired. Call it
   /// before sending any message that would renew the lease.
@@ -204,6 +223,15 @@ public:
 
   const attempt_map& attempts() const {
     return attempts_;
+  }
+
+  bool is_drained() const {
+    return drain_ != proto::NO_DRAIN;
+  }
+
+  /// See `slot_pool::running_version`.
+  uint64_t running_version() const {
+    return options_.pool->running_version();
   }
 
   const attempt_table& table() const {
@@ -469,6 +497,10 @@ private:
   bool needs_hello_ = false;
 
   std::chrono::nanoseconds lease_end_ = std::chrono::nanoseconds::max();
+  bool is_lease_lapsing_ = false;
+  std::set<attempt_key> awaiting_lease_;
+  /// See `set_active`.
+  bool is_active_ = false;
 
   bool is_connected_ = false;
 

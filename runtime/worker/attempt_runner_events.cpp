@@ -281,6 +281,7 @@ void attempt_runner::erase(worker_step& step, worker_attempt& x) {
   remember_folder(x);
   renumbered_.erase(x.run_key);
   attempts_.erase(key);
+  awaiting_lease_.erase(key);
   step.add(worker_actions::schedule_flush{});
   auto i = attempts_.lower_bound({key.task, 0});
   for (; i != attempts_.end() && i->first.task == key.task; ++i)

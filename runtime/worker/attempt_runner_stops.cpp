@@ -124,12 +124,21 @@ void attempt_runner::drop(worker_step& step, attempt_key key) {
     erase(step, *x);
 }
 
+void attempt_runner::confirm_lease(worker_step& step, const attempt_key& key) {
+  auto* x = find(key);
+  // After a late answer, the next report asks again.
+  if (!x || step.boot_time >= lease_end_ || awaiting_lease_.erase(key) == 0)
+    return;
+  if (x->phase() == attempt_phase::blocked && x->evictions.empty())
+    start_or_block(step, *x);
+}
+
 void attempt_runner::check_lease(worker_step& step) {
   if (step.boot_time < lease_end_)
     return;
   std::vector<attempt_key> keys;
   for (auto& [key, x] : attempts_)
-    if (x.exclusive && !x.dropped)
+    if (x.exclusive && !x.dropped && !awaiting_lease_.contains(key))
       keys.push_back(key);
   for (auto& key : keys) {
     step.write_log(log::level::warn,
@@ -185,6 +194,7 @@ bool attempt_runner::holds_commands() const {
 
 bool attempt_runner::abort(worker_step& step) {
   reserve(step, {});
+  set_active(false);
   auto ran_exclusive = false;
   for (auto& [key, x] : attempts_) {
     // The attempt's end is not reported. The manager will find that this node

@@ -62,6 +62,7 @@ void manager_session::on_welcome(worker_step& step, const proto::Welcome& x,
   if (x.has_error())
     return on_failure(step, "the manager refuses it: " + x.error().message());
   link_.is_connected = true;
+  link_.allows_quiet = x.allows_quiet();
   step.add(worker_actions::accept_manager{});
   options_.saved_ends.clear();
   saved_count_ = 0;
@@ -75,6 +76,8 @@ void manager_session::on_welcome(worker_step& step, const proto::Welcome& x,
                  "is connected to a manager and holds {} attempts",
                  table.running() + table.finished());
   runner_.on_connected(step, x);
+  for (auto& key : runner_.awaiting_lease())
+    runner_.confirm_lease(step, key);
   if (table.news())
     send_report(step);
   send_pull(step);
@@ -89,6 +92,7 @@ void manager_session::on_failure(worker_step& step, const std::string& why) {
 void manager_session::reconnect(worker_step& step,
                                 std::chrono::milliseconds delay) {
   link_ = link{link_.number + 1};
+  runner_.set_active(false);
   step.add(worker_actions::disconnect{});
   runner_.on_disconnected(step);
   save_ends(step);
@@ -127,11 +131,17 @@ void manager_session::on_assignments(worker_step& step,
                      "the assignment arrived too late");
   } else {
     link_.last_assignments = x.number();
+    link_.pulls.activate(step.now);
+    runner_.set_active(true);
+    record_shards(step, x.shards());
     for (auto& item : x.items())
       runner_.assign(step, item, x.can_adopt());
     if (x.has_savings())
       runner_.reserve(step, read_reservations(x.savings().items()));
   }
+  link_.is_idle &= x.items().empty();
+  if (is_connected() && !runner_.awaiting_lease().empty())
+    send_report(step);
   step.add(worker_actions::schedule_flush{});
 }
 

@@ -7,12 +7,14 @@
 #include "runtime/dispatch/recent_files.hpp"
 #include "runtime/task/search_pauses.hpp"
 #include "runtime/worker/attempt_runner.hpp"
+#include "runtime/worker/pull_schedule.hpp"
 #include "runtime/worker/worker_step.hpp"
 
 #include <chrono>
 #include <cstdint>
 #include <optional>
 #include <random>
+#include <set>
 #include <string>
 #include <tuple>
 #include <vector>
@@ -103,6 +105,11 @@ public:
     return link_.is_connected;
   }
 
+  /// Returns whether the shard has neither leases nor work for this worker.
+  bool is_quiet() const {
+    return link_.is_idle && !link_.pulls.is(pull_schedule::mode::active);
+  }
+
   bool is_shutting_down() const {
     return shutdown_.has_value();
   }
@@ -118,17 +125,27 @@ private:
   using pull_state
     = std::tuple<slot_offer, std::vector<saving>, bool, uint64_t>;
 
+  /// The values whose change triggers a pull only once per keep-alive interval:
+  /// the number of starts, and the products that wait for the store.
+  using pull_details = std::pair<uint64_t, std::set<uint32_t>>;
+
   /// The state that is reset for each connection.
   struct link {
     uint64_t number = 1;
     /// The manager has answered the hello.
     bool is_connected = false;
+    /// See `Welcome`.
+    bool allows_quiet = false;
+    /// Both sides know that the worker holds nothing, so it need not report.
+    bool is_idle = false;
+    pull_schedule pulls{};
     /// Number of the last report, and how many are not acknowledged.
     uint64_t last_report = 0;
     size_t reports_in_flight = 0;
     /// Number of the last assignments received.
     uint64_t last_assignments = 0;
     std::optional<pull_state> last_pull{};
+    pull_details last_details{};
 
     /// Version of the `recent_files` that the manager has.
     uint64_t files_version = 0;
@@ -159,12 +176,25 @@ private:
 
   void quit_if_done(worker_step& step);
 
+  /// Starts exclusive attempts, or stops reporting, as *x* allows.
+  void follow_renewal(worker_step& step, const proto::ReportAck& x,
+                      std::chrono::nanoseconds sent);
+
   /// Reports what is new; with nothing new, the report is a keep-alive.
   void send_report(worker_step& step);
 
   bool may_send_report() const;
 
-  void send_pull(worker_step& step);
+  /// Sends the report and the pull that are due without an event.
+  void send_periodic(worker_step& step);
+
+  bool holds_nothing() const;
+
+  /// @param is_last See `Pull`.
+  void send_pull(worker_step& step, bool is_last = false);
+
+  /// Sends a pull if the offer has changed, and the shard wants to know that.
+  void update_pull(worker_step& step, bool with_details = false);
 
   bool is_pull_outdated(const worker_step& step) const;
 
@@ -198,6 +228,7 @@ private:
   time_point reported_at_;
 
   time_point pulled_at_;
+  time_point details_checked_at_;
 
   std::optional<shutdown> shutdown_;
 };

@@ -19,6 +19,10 @@ constexpr std::chrono::milliseconds min_flush_interval{2};
 /// Maximum number of numbered reports that are not acknowledged.
 constexpr size_t max_reports_in_flight = 4;
 
+/// Even a quiet shard gets a report and a pull this often, in case its leader
+/// has lost track of the worker.
+constexpr std::chrono::seconds quiet_interval{60};
+
 } // namespace
 
 // -- timers -------------------------------------------------------------------
@@ -26,17 +30,31 @@ constexpr size_t max_reports_in_flight = 4;
 void manager_session::on_tick(worker_step& step) {
   runner_.on_tick(step);
   if (is_connected()) {
-    auto is_silent = step.now - reported_at_ >= keepalive_interval();
-    if (is_silent || (runner_.table().news() && may_send_report()))
-      send_report(step);
-    if (step.now - pulled_at_ >= keepalive_interval())
-      send_pull(step);
+    send_periodic(step);
   } else if (shutdown_ && !step.is_restarting) {
     // Sync the folders early: without a manager, uploads are unlikely to
     // succeed, and the machine may lose power before the shutdown ends.
     runner_.sync_folders(step);
   }
   quit_if_done(step);
+}
+
+void manager_session::send_periodic(worker_step& step) {
+  auto interval = keepalive_interval();
+  if (step.now - reported_at_ >= (link_.is_idle ? quiet_interval : interval)
+      || (runner_.table().news() && may_send_report()))
+    send_report(step);
+  auto has_expired = link_.pulls.expire(step.now);
+  if (has_expired)
+    runner_.set_active(false);
+  // A smaller part of the slots is no reason to invalidate the offer.
+  if (step.now - pulled_at_ >= (link_.allows_quiet ? quiet_interval : interval)
+      || (has_expired && is_pull_outdated(step))) {
+    send_pull(step);
+  } else if (step.now - details_checked_at_ >= interval) {
+    details_checked_at_ = step.now;
+    update_pull(step, true);
+  }
 }
 
 void manager_session::on_flush(worker_step& step) {
@@ -52,8 +70,7 @@ void manager_session::on_flush(worker_step& step) {
     flushed_at_ = step.now;
     while (runner_.has_urgent_updates() && may_send_report())
       send_report(step);
-    if (is_pull_outdated(step))
-      send_pull(step);
+    update_pull(step);
   }
   quit_if_done(step);
 }
@@ -74,11 +91,19 @@ bool manager_session::may_send_report() const {
   return link_.reports_in_flight < max_reports_in_flight;
 }
 
+bool manager_session::holds_nothing() const {
+  auto& table = runner_.table();
+  return runner_.attempts().empty() && table.running() + table.finished() == 0;
+}
+
 void manager_session::send_report(worker_step& step) {
   runner_.check_lease(step);
   proto::Report x;
   x.set_node(options_.hello.node());
   x.set_incarnation(options_.hello.incarnation());
+  x.set_is_idle(holds_nothing());
+  for (auto& key : runner_.awaiting_lease())
+    assign_ref(*x.add_awaits_lease(), key);
   // Reports that wait for the manager's disk must not delay a keep-alive.
   if (may_send_report()) {
     x.set_number(++link_.last_report);
@@ -95,9 +120,9 @@ void manager_session::on_ack(worker_step& step, uint64_t number,
                              std::chrono::nanoseconds sent) {
   if (x.has_error())
     return on_failure(step, "a report was refused: " + x.error().message());
-  renew(step, sent);
   record_shards(step, x.shards());
   runner_.on_drain_orders(step, x);
+  follow_renewal(step, x, sent);
   if (number == 0)
     return;
   --link_.reports_in_flight;
@@ -110,9 +135,39 @@ void manager_session::on_ack(worker_step& step, uint64_t number,
   quit_if_done(step);
 }
 
+void manager_session::follow_renewal(worker_step& step,
+                                     const proto::ReportAck& x,
+                                     std::chrono::nanoseconds sent) {
+  // Only an answer can end a drain.
+  link_.is_idle = x.is_idle() && holds_nothing() && !runner_.is_drained();
+  if (!x.is_idle()) {
+    renew(step, sent);
+    for (auto& ref : x.may_start())
+      runner_.confirm_lease(step, to_attempt_key(ref));
+    return;
+  }
+  runner_.let_lease_lapse();
+  // Attempts have arrived since that report, and need a renewal.
+  if (!runner_.attempts().empty())
+    send_report(step);
+}
+
 // -- pulls --------------------------------------------------------------------
 
-void manager_session::send_pull(worker_step& step) {
+void manager_session::update_pull(worker_step& step, bool with_details) {
+  if (link_.pulls.is(pull_schedule::mode::muted))
+    return;
+  auto has_new_details = [&] {
+    return link_.running_version != runner_.running_version()
+           || link_.last_details
+                != pull_details{runner_.reservations().starts,
+                                runner_.products_awaiting_store()};
+  };
+  if (is_pull_outdated(step) || (with_details && has_new_details()))
+    send_pull(step, is_quiet());
+}
+
+void manager_session::send_pull(worker_step& step, bool is_last) {
   auto x = options_.pull;
   // Read the reservations before the offer: a reservation ends only after its
   // task has taken the slots.
@@ -131,10 +186,13 @@ void manager_session::send_pull(worker_step& step) {
   if (auto version = options_.files->version();
       std::exchange(link_.files_version, version) != version)
     *x.mutable_cached() = options_.files->list();
-  for (auto product : runner_.products_awaiting_store())
+  link_.last_details = {reserved.starts, runner_.products_awaiting_store()};
+  for (auto product : link_.last_details.second)
     x.add_awaits_store(product);
   x.set_seen(link_.last_assignments);
   x.set_connection(link_.number);
+  x.set_is_last(is_last);
+  link_.pulls.sent(is_last);
   link_.last_pull.emplace(slots, std::move(reserved.line), reserved.is_shared,
                           x.seen());
   pulled_at_ = step.now;
