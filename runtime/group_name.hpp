@@ -3,8 +3,11 @@
 
 #pragma once
 
+#include <charconv>
 #include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 
 // The replicated groups of a cluster. Each has its own log and leader. Their
 // names appear in messages, as folder names, and in what users see.
@@ -20,6 +23,17 @@ inline constexpr const char* files_group = "files";
 /// Returns the name of the group for shard *number*.
 inline std::string shard_group(uint32_t number) {
   return "shard-" + std::to_string(number);
+}
+
+/// The inverse of `shard_group`.
+inline std::optional<uint32_t> shard_of_group(std::string_view name) {
+  constexpr std::string_view prefix = "shard-";
+  if (!name.starts_with(prefix))
+    return std::nullopt;
+  uint32_t number = 0;
+  auto* end = name.data() + name.size();
+  auto [at, bad] = std::from_chars(name.data() + prefix.size(), end, number);
+  return bad == std::errc{} && at == end ? std::optional{number} : std::nullopt;
 }
 
 } // namespace coppice
