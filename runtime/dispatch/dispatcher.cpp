@@ -39,53 +39,6 @@ size_t count_ahead(queue_reader& queue, uint32_t product, uint32_t task_class,
 
 // -- what waits ---------------------------------------------------------------
 
-void dispatcher::define_class(uint32_t task_class, const std::string& kind,
-                              const std::vector<std::string>& labels,
-                              resources size,
-                              const std::vector<pool_limit>& pools) {
-  if (!known_class(task_class))
-    classes_[task_class] = {&shape_of(kind, labels, size, std::nullopt), pools};
-}
-
-dispatcher::task_shape&
-dispatcher::shape_of(const std::string& kind,
-                     const std::vector<std::string>& labels, resources size,
-                     const std::optional<std::string>& group) {
-  size.slots = std::max(size.slots, 1u);
-  auto [i, added] = shapes_.try_emplace({kind, labels, size, group});
-  auto& x = i->second;
-  if (!added)
-    return x;
-  x.number = static_cast<uint32_t>(shapes_.size());
-  x.kind = kind;
-  x.size = size;
-  x.is_foreign = group.has_value();
-  has_large_shapes_ |= !size.is_plain();
-  // Clusters without such classes do not pay for these orders.
-  if (auto n = static_cast<size_t>(size.scarcest()) + 1; n > orders_) {
-    orders_ = n;
-    for (auto& [key, worker] : workers_)
-      relist(worker);
-  }
-  x.labels = labels;
-  x.is_private_queue = has_queue_label(labels);
-  x.is_preemptible = std::ranges::count(labels, preempts_label) > 0;
-  for (auto& label : labels) {
-    if (auto rule = parse_class_rule(label); rule)
-      x.rules.push_back(std::move(rule.value()));
-    else
-      x.bad_rule = label.empty() ? "''" : label;
-  }
-  for (auto& [key, what] : profiles_)
-    if (x.matches(what.kinds, what.labels))
-      x.matching.insert(&what);
-  for (auto& label : labels)
-    if (label.starts_with(node_label_prefix)
-        || label.starts_with(other_node_prefix))
-      label_with_node_name(label.substr(label.find('=') + 1));
-  return x;
-}
-
 void dispatcher::set_limits(limits_by_product xs) {
   shares_.set_limits(std::move(xs));
   line_.wake(wakeups_.over_cap);
@@ -109,13 +62,15 @@ std::optional<worker_key> dispatcher::claim(uint32_t task_class) {
   if (!worker || (worker->news.is_shared && !x.size.is_plain()))
     return std::nullopt;
   reserve(*worker, x.size);
+  ++i->second.claims;
   return worker->key;
 }
 
 void dispatcher::claim_settled(uint32_t task_class, const worker_key& worker,
                                bool granted) {
-  if (auto i = classes_.find(task_class); i != classes_.end())
-    release(worker, i->second.shape->size, granted);
+  auto& x = classes_.at(task_class);
+  --x.claims;
+  release(worker, x.shape->size, granted);
 }
 
 void dispatcher::serve(queue_reader& queue, lane& x, size_t limit) {
@@ -244,13 +199,17 @@ void dispatcher::pick_one(queue_reader& queue, const queued_task& task,
     to_lease_.push_back({id, x.task_class, worker->key, fills_gap});
 }
 
-void dispatcher::pick_more(queue_reader& queue, task_queue& x, size_t limit) {
+uint32_t dispatcher::picks_per_turn(const task_queue& x) const {
   if (!shares_.of(x.product).short_task_ended_at || !x.shape->size.is_plain()
       || !x.pools.empty() || shares_.is_capped(x.product)
       || x.in->queues.size() > 1 || x.in->product->ready_lanes.size() > 1)
-    return;
-  auto max_picks
-    = std::min(max_picks_per_turn, capacity_.slots / turns_per_cluster);
+    return 1;
+  return std::clamp(capacity_.slots / turns_per_cluster, 1u,
+                    max_picks_per_turn);
+}
+
+void dispatcher::pick_more(queue_reader& queue, task_queue& x, size_t limit) {
+  auto max_picks = picks_per_turn(x);
   for (uint32_t n = 1; n < max_picks && to_lease_.size() < limit; ++n) {
     auto* worker = best_worker(*x.shape, false);
     if (!worker || worker->room.idle.slots == 0)
@@ -291,7 +250,7 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
                                                    size_t limit) {
   ++rounds_;
   round_.leases.clear();
-  forget_old_demands();
+  review_demands();
   refresh_line(queue);
   reconcile_reservations(queue);
   serve_reserved(queue, limit, true);

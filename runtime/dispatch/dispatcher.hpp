@@ -87,6 +87,10 @@ public:
                     const std::vector<std::string>& labels, resources size = 1,
                     const std::vector<pool_limit>& pools = {});
 
+  /// Forgets all classes except those in *used*, and those that picks, claims,
+  /// reservations or other shards refer to.
+  void forget_classes(std::set<uint32_t> used);
+
   /// Records that tasks of *product* may wait in *task_class*.
   ///
   /// Must be called for each arrival in the queue, with its position. Without a
@@ -102,8 +106,8 @@ public:
 
   void set_limits(limits_by_product xs);
 
-  /// Replaces the demand (the waiting tasks) of another shard. A demand expires
-  /// unless it is repeated.
+  /// Replaces the demand (the waiting tasks) of another shard. It expires after
+  /// its `valid_ms`.
   void hear(const proto::Demand& x);
 
   // -- modifiers: who works ---------------------------------------------------
@@ -199,6 +203,22 @@ public:
   bool has_waiting() const {
     return line_.queues() > 0;
   }
+
+  /// Likewise for this shard.
+  bool has_own_waiting() const {
+    return line_.own_queues() > 0;
+  }
+
+  /// Returns whether the last round has left capacity to other shards.
+  bool holds_back() const {
+    return !left_to_.empty();
+  }
+
+  /// Returns whether a task waits only for a worker with these kinds and
+  /// labels.
+  /// @pre *kinds* is sorted.
+  bool has_task_for(queue_reader& queue, const std::vector<std::string>& kinds,
+                    const std::vector<std::string>& labels);
 
   /// Returns whether time limits affect placement, because some class needs
   /// more than a slot. A task with a limit must then not use `claim`.
@@ -496,7 +516,11 @@ private:
 
   void forget_demand(dispatching::other_shard& x);
 
-  void forget_old_demands();
+  /// Forgets the demands that have expired, and applies the others again.
+  void review_demands();
+
+  /// Applies what a demand shows about the recent past of a product.
+  void note_demand(const proto::Demand::Item& x);
 
   /// Leaves capacity to a task of another shard whose turn it is.
   void serve_foreign(const queued_task& task);
@@ -571,12 +595,17 @@ private:
   /// Wakes the shapes that may fit on *x*, which had *before* unused.
   void wake_sleepers(const worker_state& x, const slot_offer& before);
 
-  // -- picks (dispatcher.cpp) -------------------------------------------------
+  // -- classes (dispatcher_classes.cpp) ---------------------------------------
 
   /// @param group The shard in which the tasks wait, unless it is this one.
   task_shape& shape_of(const std::string& kind,
                        const std::vector<std::string>& labels, resources size,
                        const std::optional<std::string>& group);
+
+  /// Forgets the shapes that no class has.
+  void forget_shapes();
+
+  // -- picks (dispatcher.cpp) -------------------------------------------------
 
   /// Starts a task of *x*, or otherwise changes the line.
   void serve(queue_reader& queue, lane& x, size_t limit);
@@ -598,7 +627,11 @@ private:
   /// Picks a task for `to_lease_`, or makes a bid for it.
   void pick_one(queue_reader& queue, const queued_task& task, placement where);
 
-  /// Picks more tasks in the same turn, if the product's last task was short.
+  /// Returns how many tasks of *x* start in one turn: several if the product's
+  /// last task was short.
+  uint32_t picks_per_turn(const task_queue& x) const;
+
+  /// Makes the other picks of a turn.
   void pick_more(queue_reader& queue, task_queue& x, size_t limit);
 
   /// Puts the blocked shapes and skipped lanes of this round back in line.
@@ -615,6 +648,8 @@ private:
                       std::optional<std::string>>,
            task_shape>
     shapes_;
+
+  uint32_t last_shape_number_ = 0;
 
   bool has_large_shapes_ = false;
 

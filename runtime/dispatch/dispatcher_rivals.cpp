@@ -13,9 +13,12 @@ namespace coppice {
 
 namespace {
 
-/// How long the demand of another shard stays valid, and how long capacity is
-/// held back for tasks that do not take it. Long enough for a leader election.
+/// How long capacity is held back for tasks that do not take it, and how long
+/// the demand of an older manager stays valid. Long enough for an election.
 constexpr auto demand_timeout = std::chrono::seconds{5};
+
+/// How often an unchanged demand is applied again.
+constexpr auto demand_note_interval = std::chrono::milliseconds{250};
 
 /// After held-back capacity went unused, how long the worker holds nothing
 /// back.
@@ -73,7 +76,8 @@ void dispatcher::hear(const proto::Demand& x) {
   auto& shard = other_shards_[x.group()];
   forget_demand(shard);
   shard.demand = x;
-  shard.heard_at = now_;
+  shard.noted_at = now_;
+  shard.expires_at = now_ + std::max<ms>(ms{x.valid_ms()}, demand_timeout);
   for (auto& item : *shard.demand.mutable_items()) {
     auto& number = shard.classes[item.task_class()];
     if (number == 0)
@@ -81,10 +85,7 @@ void dispatcher::hear(const proto::Demand& x) {
         = &shape_of(item.kind(), {item.labels().begin(), item.labels().end()},
                     from_room(item.size()), x.group());
     item.set_task_class(number);
-    hear_end(item.product(), item.is_quick());
-    // With equal fair-share levels, two leaders may each wait for the other.
-    if (left_to_.contains(item.product()))
-      shares_.count_served(item.product());
+    note_demand(item);
     // Queue the demand behind this shard's tasks of that product and priority.
     // Otherwise two shards with such tasks would each yield to the other.
     const queue_position last{item.priority(), UINT32_MAX, UINT64_MAX};
@@ -109,10 +110,23 @@ void dispatcher::forget_demand(dispatching::other_shard& x) {
   x.demand.Clear();
 }
 
-void dispatcher::forget_old_demands() {
-  for (auto& [group, x] : other_shards_)
-    if (now_ - x.heard_at >= demand_timeout)
+void dispatcher::review_demands() {
+  for (auto& [group, x] : other_shards_) {
+    if (now_ >= x.expires_at)
       forget_demand(x);
+    if (x.demand.valid_ms() == 0 || now_ - x.noted_at < demand_note_interval)
+      continue;
+    x.noted_at = now_;
+    for (auto& item : x.demand.items())
+      note_demand(item);
+  }
+}
+
+void dispatcher::note_demand(const proto::Demand::Item& x) {
+  hear_end(x.product(), x.is_quick());
+  // With equal fair-share levels, two leaders may each wait for the other.
+  if (left_to_.contains(x.product()))
+    shares_.count_served(x.product());
 }
 
 // -- capacity that is held back -----------------------------------------------
@@ -162,10 +176,16 @@ void dispatcher::hold_back_or_skip(lane& x, worker_state& worker) {
     return skip(x);
   if (std::exchange(left.round, rounds_) + 1 < rounds_)
     left.since = now_;
-  if (now_ - left.since >= demand_timeout)
+  if (now_ - left.since >= demand_timeout) {
     left.since = left.lapsed_until = now_ + hold_back_suspension;
-  else
-    hold_back(worker, product, x.shape->size);
+    return;
+  }
+  auto size = x.shape->size;
+  if (auto n
+      = std::min(picks_per_turn(**x.queues.begin()), worker.room.idle.slots);
+      n > 1)
+    size.slots = n;
+  hold_back(worker, product, size);
 }
 
 } // namespace coppice

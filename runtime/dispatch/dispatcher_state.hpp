@@ -164,7 +164,9 @@ struct worker_state {
 struct other_shard {
   /// The demand, with its class numbers translated to local ones.
   proto::Demand demand;
-  std::chrono::milliseconds heard_at{0};
+  std::chrono::milliseconds expires_at{0};
+  /// When the demand was last applied; see `dispatcher::note_demand`.
+  std::chrono::milliseconds noted_at{0};
   /// Maps the other shard's class numbers to local ones.
   std::map<uint32_t, uint32_t> classes;
 };

@@ -163,6 +163,9 @@ void dispatcher::offer(const worker_key& worker,
   set_offered(x, slots);
   relist(x);
   wake_sleepers(x, before);
+  // A worker that joins or returns may be free earlier than a reserved one.
+  if (version != capacity_version_ && !reservations_.empty())
+    changed_workers_.insert(worker);
   if (version != capacity_version_)
     std::erase_if(wakeups_.unrunnable, [&](task_shape* shape) {
       if (may_reserve_on(*shape, x))

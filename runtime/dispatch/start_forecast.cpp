@@ -29,6 +29,10 @@ std::string describe_span(std::chrono::milliseconds x) {
   return format_duration(std::chrono::ceil<std::chrono::seconds>(x));
 }
 
+std::string describe_held(const resources& x) {
+  return x.slots == 0 ? "nothing" : to_string(x);
+}
+
 } // namespace
 
 std::vector<std::string> describe_start(const start_forecast& x,
@@ -44,7 +48,8 @@ std::vector<std::string> describe_start(const start_forecast& x,
       + ", or earlier if running tasks end before their time limits");
   else if (x.is_reserved)
     out.push_back("its start time on " + x.node
-                  + " is unknown: it waits for tasks that have no known end");
+                  + " is unknown: it waits for tasks that have no known end, "
+                    "or behind another reservation");
   if (x.passing_limit)
     out.push_back(
       std::string{
@@ -134,8 +139,8 @@ std::vector<std::string> dispatcher::describe_waiting() const {
   for (auto* x : line_.ready_products())
     if (!x->own.empty())
       out.push_back("product " + std::to_string(x->number) + " holds "
-                    + to_string(shares_.of(x->number).held) + ", and waits in "
-                    + std::to_string(x->own.size()) + " classes, first for "
+                    + describe_held(shares_.of(x->number).held) + "; queues: "
+                    + std::to_string(x->own.size()) + ", the first waits for "
                     + to_string((*x->own.begin())->shape->size));
   return out;
 }

@@ -122,13 +122,42 @@ bool waiting_line::sort(task_queue& x) {
   return true;
 }
 
+void waiting_line::keep_only(const std::set<uint32_t>& classes) {
+  for (auto& [number, product] : products_) {
+    std::set<const lane*> lanes;
+    std::set<const pool_state*> pools;
+    for (auto& [task_class, x] : product.queues) {
+      if (!classes.contains(task_class)) {
+        drop(x);
+        continue;
+      }
+      lanes.insert(x.in);
+      for (auto& place : x.pools)
+        pools.insert(place.pool);
+    }
+    std::erase_if(product.queues,
+                  [&](auto& x) { return !classes.contains(x.first); });
+    std::erase_if(product.lanes,
+                  [&](auto& x) { return !lanes.contains(&x.second); });
+    std::erase_if(product.full_pools,
+                  [&](auto* x) { return !pools.contains(x); });
+    std::erase_if(product.pools,
+                  [&](auto& x) { return !pools.contains(&x.second); });
+  }
+}
+
 void waiting_line::move(task_queue& x, task_queue::phase to) {
   auto was_ready = !x.in->queues.empty();
   for_each_order(x, [&](auto& order) { order.erase(&x); });
   if (to != x.state && x.parked_in)
     std::exchange(x.parked_in, nullptr)->erase(&x);
-  queues_ += to == task_queue::phase::empty ? 0 : 1;
-  queues_ -= x.state == task_queue::phase::empty ? 0 : 1;
+  auto count_in = [&](size_t& n) {
+    n += to == task_queue::phase::empty ? 0 : 1;
+    n -= x.state == task_queue::phase::empty ? 0 : 1;
+  };
+  count_in(queues_);
+  if (x.shape->is_foreign)
+    count_in(foreign_queues_);
   x.state = to;
   x.sorted_at = x.after;
   for_each_order(x, [&](auto& order) { order.insert(&x); });

@@ -41,6 +41,9 @@ public:
   /// @returns Whether it has moved.
   bool sort(task_queue& x);
 
+  /// Removes the queues of all other classes, and their lanes and pools.
+  void keep_only(const std::set<uint32_t>& classes);
+
   // -- lanes and shapes -------------------------------------------------------
 
   void suspend(lane& x);
@@ -73,6 +76,11 @@ public:
     return queues_;
   }
 
+  /// Likewise, without those of other shards.
+  size_t own_queues() const {
+    return queues_ - foreign_queues_;
+  }
+
   /// Returns whether the first task of *x* is promoted.
   bool is_promoted(const lane& x) const;
 
@@ -97,6 +105,7 @@ private:
   std::map<turn, task_shape*> turns_;
   std::set<task_shape*> asleep_;
   size_t queues_ = 0;
+  size_t foreign_queues_ = 0;
 };
 
 } // namespace coppice::dispatching

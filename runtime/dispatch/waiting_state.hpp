@@ -122,6 +122,8 @@ struct task_shape {
 struct class_state {
   task_shape* shape = nullptr;
   std::vector<pool_limit> pools;
+  /// Number of claims that are not settled.
+  uint32_t claims = 0;
 };
 
 /// The first waiting task of a pool or a cap, and since when it has kept others
@@ -199,7 +201,7 @@ struct lane {
 
 struct product_state {
   uint32_t number = 0;
-  /// By class, shape and name. Like classes, these are never removed.
+  /// By class, shape and name.
   std::map<uint32_t, task_queue> queues;
   std::map<uint32_t, lane> lanes;
   std::map<std::string, pool_state> pools;

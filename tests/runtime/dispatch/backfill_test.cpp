@@ -111,4 +111,19 @@ CAF_TEST(tasks in full pools are not read for the tasks of others) {
   CAF_CHECK_LESS(queue.reads, 100u);
 }
 
+CAF_TEST(a reservation moves to a worker that returns from a drain) {
+  aut.define_class(2, "exec", {}, 4);
+  for (auto& [worker, end] : {std::pair{n1, 10min}, {n2, 1min}}) {
+    running_report report;
+    report.attempts.push_back({{2, 1, 1}, 3, end});
+    aut.hear_running(worker, report, {});
+  }
+  add(1, 2, 1);
+  for (auto& worker : {n1, n2}) {
+    aut.offer(worker, exec, {}, slot_offer{4}.less(3));
+    CAF_CHECK(aut.pick_all(queue, 9).empty());
+    CAF_CHECK(aut.forecast(queue, 1, 2, {0, 1, 1}).node == worker.node);
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -512,4 +512,24 @@ CAF_TEST(a lease that was refused takes no place in a pool) {
   CAF_CHECK(again[0].id == first[0].id);
 }
 
+CAF_TEST(classes are forgotten unless something refers to them) {
+  aut.offer(n1, exec, {}, slot_offer{3});
+  for (uint32_t i = 2; i <= 6; ++i)
+    aut.define_class(i, "exec", {}, i < 5 ? 1 : i,
+                     std::vector<pool_limit>(i == 3 ? 0 : 1, {"p", 1}));
+  CAF_REQUIRE(aut.claim(3));
+  add(1, 2, 1);
+  add(1, 4, 1);
+  add(1, 5, 1);
+  auto picks = aut.pick_all(queue, 9);
+  CAF_REQUIRE_EQUAL(picks.size(), 1u);
+  aut.forget_classes({4});
+  for (uint32_t i = 1; i <= 6; ++i)
+    CAF_CHECK_EQUAL(aut.known_class(i), i >= 2 && i <= 4);
+  aut.claim_settled(3, n1, false);
+  grant(picks[0]);
+  aut.forget_classes({4});
+  CAF_CHECK(aut.pick_all(queue, 9).at(0).task_class == 4);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
