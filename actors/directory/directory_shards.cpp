@@ -116,6 +116,8 @@ void directory_state::route_to_all(proto::Request& x, const reply_handler& f) {
     case proto::Request::kUsage:
       return add_up_usage(x, f);
     case proto::Request::kDemand:
+      if (x.demand().has_to_shard())
+        return ask(shard_group(x.demand().to_shard()), x, f);
       return ask_all(
         all_shards(), x, [](const auto&) { return proto::Reply{}; }, f);
     default:
@@ -292,18 +294,16 @@ void directory_state::list_task_regenerations(const proto::Request& x,
 void directory_state::count(const proto::Request& x, const reply_handler& f) {
   auto merge = [this](std::vector<proto::Reply> answers) {
     proto::Reply out;
+    std::vector<proto::CountsReply> all;
     std::map<uint32_t, uint32_t> parent_slots;
     for (auto& answer : answers) {
       if (answer.has_error())
         return answer;
       for (auto& [product, slots] : answer.counts().parent_slots())
         parent_slots[product] += slots;
-      if (out.has_counts())
-        merge_counts(*out.mutable_counts(), answer.counts());
-      else
-        out.mutable_counts()->Swap(answer.mutable_counts());
+      all.push_back(std::move(*answer.mutable_counts()));
     }
-    out.mutable_counts()->clear_parent_slots();
+    *out.mutable_counts() = merge_counts(std::move(all));
     if (!parent_slots.empty())
       read_cluster([&](const table_view& view) {
         warn_of_waiting_parents(view, parent_slots, *out.mutable_counts());

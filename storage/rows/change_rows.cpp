@@ -90,4 +90,16 @@ task_id outermost_of(const table_view& view, task_id id) {
   return id;
 }
 
+std::set<uint32_t> get_classes_of_changes(const table_view& view) {
+  std::set<uint32_t> out;
+  for_each_row(view, table::change, {}, [&](auto key, std::string_view value) {
+    proto::ChangeRow row;
+    if (!parse_message(row, value))
+      return fail_row(view, table::change, key), false;
+    out.insert(row.needs().task_class());
+    return true;
+  });
+  return out;
+}
+
 } // namespace coppice

@@ -8,6 +8,7 @@
 #include "storage/rows/task_tables.hpp"
 
 #include <cstdint>
+#include <set>
 
 namespace coppice {
 
@@ -42,5 +43,8 @@ bool has_newer_spec(const table_view& view, const task_id& id);
 
 /// Returns the outermost task that contains *id*, or *id* itself.
 task_id outermost_of(const table_view& view, task_id id);
+
+/// Returns the classes that the rows of the table `change` refer to.
+std::set<uint32_t> get_classes_of_changes(const table_view& view);
 
 } // namespace coppice

@@ -65,6 +65,40 @@ uint64_t hash(std::string_view bytes) {
   return x;
 }
 
+/// Set in the number in `class_key` by `retire_class`.
+constexpr uint32_t unused_class_mark = uint32_t{1} << 31;
+
+/// The row of a class in `class_key`, or where it would be.
+struct class_key_row {
+  std::string key() const {
+    return to_bytes(hash) + to_bytes(position);
+  }
+
+  uint64_t hash = 0;
+  /// The number of earlier classes with the same hash.
+  uint32_t position = 0;
+  /// 0 if there is no such row.
+  uint32_t number = 0;
+  bool is_marked = false;
+};
+
+class_key_row find_class_key(const table_view& view, std::string_view name) {
+  class_key_row out{hash(name)};
+  for (; auto known = view.get(table::class_key, out.key()); ++out.position) {
+    if (known->size() < sizeof(uint32_t)) {
+      fail_row(view, table::class_key, out.key());
+      break;
+    }
+    if (known->substr(sizeof(uint32_t)) == name) {
+      auto number = read_big_endian<uint32_t>(*known, 0);
+      out.number = number & ~unused_class_mark;
+      out.is_marked = number != out.number;
+      break;
+    }
+  }
+  return out;
+}
+
 void sort_labels(proto::ClassRow& x) {
   auto& labels = *x.mutable_labels();
   std::sort(labels.begin(), labels.end());
@@ -145,27 +179,55 @@ std::optional<proto::ClassRow> get_class(const table_view& view,
                                       to_bytes(number));
 }
 
+std::optional<uint32_t> find_class(const table_view& view, proto::ClassRow x) {
+  sort_labels(x);
+  auto found = find_class_key(view, canonical(x));
+  return found.number == 0 ? std::nullopt : std::optional{found.number};
+}
+
 uint32_t intern_class(table_view& view, proto::ClassRow x) {
   sort_labels(x);
   auto name = canonical(x);
-  auto key = to_bytes(hash(name));
-  // The key ends with the number of earlier classes with the same hash.
-  for (uint32_t probe = 0;; ++probe) {
-    auto bucket = key + to_bytes(probe);
-    auto known = view.get(table::class_key, bucket);
-    if (!known) {
-      auto number = next_number(view, "classes");
-      put_message(view, table::task_class, to_bytes(number), x);
-      view.put(table::class_key, bucket, to_bytes(number) + name);
-      return number;
-    }
-    if (known->size() < sizeof(uint32_t)) {
-      fail_row(view, table::class_key, bucket);
-      return 0;
-    }
-    if (known->substr(sizeof(uint32_t)) == name)
-      return read_big_endian<uint32_t>(*known, 0);
+  auto found = find_class_key(view, name);
+  if (view.failure() || (found.number != 0 && !found.is_marked))
+    return found.number;
+  if (found.number == 0) {
+    found.number = next_number(view, "classes");
+    put_message(view, table::task_class, to_bytes(found.number), x);
   }
+  view.put(table::class_key, found.key(), to_bytes(found.number) + name);
+  return found.number;
+}
+
+void retire_class(table_view& view, uint32_t number) {
+  auto row = get_class(view, number);
+  auto name = row ? canonical(*row) : std::string{};
+  auto found = find_class_key(view, name);
+  if (!row || found.number != number)
+    return;
+  if (!found.is_marked)
+    return view.put(table::class_key, found.key(),
+                    to_bytes(number | unused_class_mark) + name);
+  view.erase(table::task_class, to_bytes(number));
+  // Later classes with the same hash move up, because a search ends at a gap.
+  for (auto next = found;; found = next) {
+    ++next.position;
+    auto later = view.get(table::class_key, next.key());
+    if (!later)
+      break;
+    view.put(table::class_key, found.key(), std::string{*later});
+  }
+  view.erase(table::class_key, found.key());
+}
+
+std::vector<uint32_t> get_class_numbers(const table_view& view, size_t limit) {
+  std::vector<uint32_t> out;
+  for_each_row(view, table::task_class, {}, [&](std::string_view key, auto) {
+    if (key.size() == sizeof(uint32_t))
+      out.push_back(read_big_endian<uint32_t>(key, 0));
+    return out.size() < limit;
+  });
+  return out;
 }
 
 // -- idempotency keys ---------------------------------------------------------

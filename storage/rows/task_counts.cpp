@@ -250,14 +250,21 @@ void set_products(proto::CountsReply& out, product_counts all) {
     *out.add_products() = std::move(x);
 }
 
-void merge_products(proto::CountsReply& to, const proto::CountsReply& more) {
-  product_counts all;
-  for (auto& x : to.products())
-    add_product(all, x);
-  for (auto& x : more.products())
-    add_product(all, x);
-  set_products(to, std::move(all));
-  to.set_has_totals(to.has_totals() && more.has_totals());
+void add_item(const proto::CountsReply::Item& x, proto::CountsReply::Item& to) {
+  to.set_running(to.running() + x.running());
+  to.set_waiting(to.waiting() + x.waiting());
+  to.set_more_wait(to.more_wait() || x.more_wait());
+  for (uint32_t n = 0; auto& id : x.first())
+    add_first_task(id, n++ < x.stuck(), to);
+  to.set_succeeded(to.succeeded() + x.succeeded());
+  to.set_failed(to.failed() + x.failed());
+  to.set_cancelled(to.cancelled() + x.cancelled());
+}
+
+/// Returns the first hour that `CountsReply` includes at *date_ms*.
+uint32_t first_counted_hour(int64_t date_ms) {
+  auto now = hour_of(date_ms);
+  return now < hours_kept ? 0 : now - hours_kept + 1;
 }
 
 } // namespace
@@ -304,7 +311,7 @@ proto::CountsReply count_work(const table_view& view, int64_t now_ms,
       item.set_running(item.running() + 1);
     }
   auto now = hour_of(now_ms);
-  auto first = now < hours_kept ? 0 : now - hours_kept + 1;
+  auto first = first_counted_hour(now_ms);
   for_each_ended(view, first, [&](uint32_t when, auto& name, ended_work x) {
     if (when > now)
       return false;
@@ -354,50 +361,50 @@ void count_products(const table_view& view, int64_t state_ms,
     *out.mutable_lost() = get_lost_time_row(view);
 }
 
-void merge_counts(proto::CountsReply& to, const proto::CountsReply& more) {
-  merge_products(to, more);
+std::set<uint32_t> get_counted_classes(const table_view& view, int64_t now_ms) {
+  std::set<uint32_t> out;
+  for_each_ended(view, first_counted_hour(now_ms), [&](auto, auto& name, auto) {
+    out.insert(name.second);
+    return true;
+  });
+  return out;
+}
+
+proto::CountsReply merge_counts(std::vector<proto::CountsReply> shards) {
+  proto::CountsReply out;
+  out.set_has_totals(!shards.empty());
+  product_counts products;
   need_table needs;
-  for (auto* xs : {&to.needs(), &more.needs()})
-    for (auto& x : *xs)
+  std::map<int64_t, hourly_end_counts> hours;
+  std::map<std::pair<std::string, std::string>, proto::CountsReply::Item*>
+    items;
+  for (auto& more : shards) {
+    for (auto& x : more.products())
+      add_product(products, x);
+    for (auto& x : more.needs())
       needs.add(x);
-  needs.write(to);
-  to.mutable_concerns()->MergeFrom(more.concerns());
-  for (auto& x : more.lost().items())
-    add_loss(*to.mutable_lost(), x.cause(), x.ms());
-  to.set_sleeping(to.sleeping() + more.sleeping());
-  for (auto& x : more.hours()) {
-    auto& hours = *to.mutable_hours();
-    auto i = std::ranges::find(hours, x.at_ms(), &hourly_end_counts::at_ms);
-    if (i == hours.end())
-      *to.add_hours() = x;
-    else
-      add_hour(*i, x.succeeded(), x.failed(), x.cancelled());
+    for (auto& x : more.hours())
+      add_hour(hours[x.at_ms()], x.succeeded(), x.failed(), x.cancelled());
+    for (auto& x : *more.mutable_items())
+      if (auto [i, is_new] = items.try_emplace({x.product(), x.kind()}, &x);
+          !is_new)
+        add_item(x, *i->second);
+    if (more.has_lost())
+      out.mutable_lost();
+    for (auto& x : more.lost().items())
+      add_loss(*out.mutable_lost(), x.cause(), x.ms());
+    out.mutable_concerns()->MergeFrom(more.concerns());
+    out.set_has_totals(out.has_totals() && more.has_totals());
+    out.set_sleeping(out.sleeping() + more.sleeping());
+    out.set_parents(out.parents() + more.parents());
   }
-  std::ranges::sort(*to.mutable_hours(), {}, &hourly_end_counts::at_ms);
-  to.set_parents(to.parents() + more.parents());
-  for (auto& x : more.items()) {
-    auto& items = *to.mutable_items();
-    auto i = std::find_if(items.begin(), items.end(), [&](auto& y) {
-      return std::tie(y.product(), y.kind()) == std::tie(x.product(), x.kind());
-    });
-    if (i == items.end()) {
-      *to.add_items() = x;
-      continue;
-    }
-    i->set_running(i->running() + x.running());
-    i->set_waiting(i->waiting() + x.waiting());
-    i->set_more_wait(i->more_wait() || x.more_wait());
-    for (uint32_t n = 0; auto& id : x.first())
-      add_first_task(id, n++ < x.stuck(), *i);
-    i->set_succeeded(i->succeeded() + x.succeeded());
-    i->set_failed(i->failed() + x.failed());
-    i->set_cancelled(i->cancelled() + x.cancelled());
-  }
-  std::sort(to.mutable_items()->begin(), to.mutable_items()->end(),
-            [](auto& x, auto& y) {
-              return std::tie(x.product(), x.kind())
-                     < std::tie(y.product(), y.kind());
-            });
+  set_products(out, std::move(products));
+  needs.write(out);
+  for (auto& [at, x] : hours)
+    (*out.add_hours() = x).set_at_ms(at);
+  for (auto& [name, x] : items)
+    out.add_items()->Swap(x);
+  return out;
 }
 
 } // namespace coppice

@@ -52,7 +52,10 @@ proto::CountsReply count_work(const table_view& view, int64_t now_ms,
 void count_products(const table_view& view, int64_t state_ms,
                     proto::CountsReply& out);
 
-/// Adds the counts of another shard.
-void merge_counts(proto::CountsReply& to, const proto::CountsReply& more);
+/// Returns the classes of the ended tasks that `count_work` counts.
+std::set<uint32_t> get_counted_classes(const table_view& view, int64_t now_ms);
+
+/// Adds up the counts of shards, without their *parent_slots*.
+proto::CountsReply merge_counts(std::vector<proto::CountsReply> shards);
 
 } // namespace coppice

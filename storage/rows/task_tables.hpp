@@ -373,6 +373,15 @@ std::optional<proto::ClassRow> get_class(const table_view& view,
 /// the labels and duplicates among them make no difference.
 uint32_t intern_class(table_view& view, proto::ClassRow x);
 
+std::optional<uint32_t> find_class(const table_view& view, proto::ClassRow x);
+
+/// Marks a class as unused. Deletes it instead if it has that mark, which
+/// `intern_class` removes.
+void retire_class(table_view& view, uint32_t number);
+
+/// Returns the numbers of the *limit* oldest classes.
+std::vector<uint32_t> get_class_numbers(const table_view& view, size_t limit);
+
 /// Returns the task that was submitted with an idempotency key.
 std::optional<task_id> find_key(const table_view& view, uint32_t product,
                                 std::string_view key);

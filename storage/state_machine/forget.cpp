@@ -16,10 +16,15 @@ namespace {
 /// Returns whether the task may be forgotten. A part may be once its job or run
 /// is gone or has other parts. The proposer looked at an older state: a user
 /// may have retried the task since.
-bool is_due(context ctx, const task_id& id, int64_t keep_ms) {
+bool is_due(context ctx, const task_id& id, const proto::ForgetCommand& x) {
   auto row = get_task(ctx.view, id);
   if (row && row->parent() != 0)
     return !get_parent(ctx.view, id, *row);
+  auto keep_ms = x.keep_ms();
+  if (auto own = x.success_keep_ms().find(id.product);
+      own != x.success_keep_ms().end() && row
+      && row->state() == proto::SUCCEEDED)
+    keep_ms = own->second;
   return row && has_ended(row->state())
          && ctx.now_ms - row->changed_ms() >= std::max(keep_ms, row->keep_ms());
 }
@@ -47,7 +52,7 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
                   proto::ForgetOutcome& outcome) {
   for (auto& ref : command.ids()) {
     auto id = to_id(ref);
-    if (command.keep_ms() < 0 || !is_due(ctx, id, command.keep_ms())) {
+    if (command.keep_ms() < 0 || !is_due(ctx, id, command)) {
       outcome.set_kept(outcome.kept() + 1);
       continue;
     }
@@ -67,6 +72,8 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       put_key(ctx.view, id.product, mark->key, id);
     outcome.set_forgotten(outcome.forgotten() + 1);
   }
+  for (auto number : command.classes())
+    retire_class(ctx.view, number);
   for (auto& name : command.nodes())
     if (auto node = find_node(ctx.view, name);
         node && get_format(ctx.view) >= fleets_format

@@ -119,11 +119,11 @@ CAF_TEST(the same work of two shards is one row) {
   x.set_kind("exec");
   x.set_waiting(3);
   x.set_failed(1);
-  merge_counts(all, more);
+  all = merge_counts({all, more});
   x.add_first("1.1.1");
-  merge_counts(all, more);
+  all = merge_counts({all, more});
   x.set_product("a");
-  merge_counts(all, more);
+  all = merge_counts({all, more});
   CAF_REQUIRE_EQUAL(all.items_size(), 2);
   CAF_CHECK_EQUAL(all.items(0).product(), "a");
   CAF_CHECK_EQUAL(all.items(1).waiting(), 6u);
@@ -187,11 +187,11 @@ CAF_TEST(a product on two shards has one total and the longer wait) {
   x.set_longest_wait_ms(70);
   auto all = more;
   x.set_longest_wait_ms(30);
-  merge_counts(all, more);
+  all = merge_counts({all, more});
   CAF_REQUIRE_EQUAL(all.products_size(), 1);
   CAF_CHECK(all.products(0).failed() == 4);
   CAF_CHECK(all.products(0).longest_wait_ms() == 70);
   CAF_CHECK(all.has_totals());
-  merge_counts(all, {});
+  all = merge_counts({all, {}});
   CAF_CHECK(!all.has_totals());
 }

@@ -156,7 +156,7 @@ CAF_TEST(time is lost from the start or the last checkpoint) {
   CAF_CHECK(each == "5000 2000 700 0 ");
   proto::CountsReply counts;
   read([&](auto& view) { count_products(view, now_ms, counts); });
-  merge_counts(counts, proto::CountsReply{counts});
+  counts = merge_counts({counts, counts});
   CAF_CHECK(counts.lost().ShortDebugString()
             == R"(items { cause: "drained" ms: 4000 } )"
                R"(items { cause: "node_silent" ms: 11400 })");
