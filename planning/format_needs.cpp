@@ -179,6 +179,8 @@ format_need format_needed_by(const proto::DefinitionCommand& x) {
 }
 
 format_need format_needed_by(const proto::LimitsChange& x) {
+  if (x.set().has_history_ms() || x.reset().has_history_ms())
+    return {lasting_changes_format, "--history"};
   if (x.set().has_max_waiting() || x.reset().has_max_waiting())
     return {lasting_changes_format, "--max-waiting"};
   if (x.set().has_max_file_bytes() || x.reset().has_max_file_bytes())

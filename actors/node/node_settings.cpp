@@ -185,6 +185,8 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.follow.down_after = x.keepalive.limit;
   options.follow.stop_grace = x.task.term_grace + std::chrono::seconds{5};
   options.follow.history.keep = x.ended_kept();
+  options.follow.history.dedupe_window = x.dedupe.window;
+  options.follow.awaits_facts = true;
   options.follow.history.firings = x.history.firings;
   options.place.hosts = host_limits(x.lease.duration);
   options.place.configured = x.services;

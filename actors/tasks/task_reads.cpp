@@ -83,7 +83,7 @@ proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
 
 proto::Reply get_reply(const tables& from, const proto::GetRequest& x,
                        const task_amendment& amend,
-                       std::chrono::milliseconds keep) {
+                       const history_limits* history) {
   auto ids = parse_ids(x.ids());
   if (!ids)
     return refusal(ids.error());
@@ -97,8 +97,8 @@ proto::Reply get_reply(const tables& from, const proto::GetRequest& x,
         continue;
       }
       amend(id, task.value());
-      if (x.full() && keep.count() > 0)
-        task.value().set_removal_ms(removal_date(view, id, keep));
+      if (x.full() && history)
+        task.value().set_removal_ms(removal_date(view, id, *history));
       *item.mutable_task() = std::move(task.value());
     }
     return ok();

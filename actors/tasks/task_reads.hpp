@@ -42,6 +42,6 @@ proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
 /// @param keep The option `history.keep`; 0 if it is not known.
 proto::Reply get_reply(const tables& from, const proto::GetRequest& x,
                        const task_amendment& amend,
-                       std::chrono::milliseconds keep = {});
+                       const history_limits* history = nullptr);
 
 } // namespace coppice

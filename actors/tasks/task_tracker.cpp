@@ -250,6 +250,13 @@ void task_tracker_state::on_lead(const lead_change& x) {
     refuse_waits();
 }
 
+void task_tracker_state::on_facts(const cluster_facts& x) {
+  cluster.shards = x.shards;
+  cluster.caps = x.limits;
+  history.set_products(x.limits, self->clock().now());
+  options.awaits_facts = false;
+}
+
 void task_tracker_state::on_nodes(const node_news& x) {
   cluster.update(*x.rows, x.time);
   std::vector<verdict> lost;
@@ -385,10 +392,7 @@ task_tracker(observed_pointer<task_tracker_impl, task_tracker_state> self,
     [self](const undelivered_leases& xs) { self->state.on_undelivered(xs); },
     [self](const overdue_tasks& xs) { self->state.on_overdue(xs); },
     [self](const lead_change& x) { self->state.on_lead(x); },
-    [self](const cluster_facts& x) {
-      self->state.cluster.shards = x.shards;
-      self->state.cluster.caps = x.limits;
-    },
+    [self](const cluster_facts& x) { self->state.on_facts(x); },
     [self](const node_news& x) { self->state.on_nodes(x); },
     [self](local_job_scheduler_actor& x) {
       self->state.scheduler = std::move(x);

@@ -114,6 +114,8 @@ struct task_tracker_state {
 
   void on_lead(const lead_change& x);
 
+  void on_facts(const cluster_facts& x);
+
   /// Gives up attempts on nodes that are proven to be gone.
   void on_nodes(const node_news& x);
 
@@ -350,6 +352,9 @@ struct task_tracker_state {
 
   void stop_attempt(const worker_key& where, const attempt_key& key,
                     proto::Reason why);
+
+  /// Lets the attempts start that wait for their leases, or stops them.
+  void confirm_leases(const proto::Report& x, proto::ReportAck& out);
 
   /// Adds what only the leader knows to an end that *node* reports.
   void complete_end(const std::string& node, proto::FinishCommand::Item& x);

@@ -122,6 +122,7 @@ task_tracker_state::welcome(open_hello& x,
   out.set_lease_ms(options.lease.count());
   out.set_shards(cluster.shards);
   out.set_delegates_limits(true);
+  out.set_allows_quiet(true);
   auto ended = store->read([&](const table_view& view, uint64_t) {
     for (auto& y : x.steps.accept_offers(view, outcome.offers(), out)) {
       book.grant(y.key, who, y.limits, total_left(y.limits, y.first_leased_ms),

@@ -24,7 +24,10 @@ constexpr auto sweep_pace = std::chrono::milliseconds{10};
 
 void task_tracker_state::sweep() {
   auto now = self->clock().now();
-  if (!lead.ready)
+  // An older replica of this shard would ignore the products' own limits.
+  if (!lead.ready || options.awaits_facts
+      || (!history.limits().of_successes.empty()
+          && !expect_format(*store, lasting_changes_format)))
     return history.postpone(now);
   if (!history.is_due(now))
     return;

@@ -42,6 +42,9 @@ struct task_tracker_options {
   /// While there are leases, the current time is committed at least this often,
   /// so that the next leader knows how long they ran. 0: never.
   std::chrono::milliseconds date_interval{0};
+  /// Whether to remove no tasks before a `cluster_facts` arrives, because a
+  /// product may keep them for longer.
+  bool awaits_facts = false;
 };
 
 } // namespace coppice

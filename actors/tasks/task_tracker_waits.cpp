@@ -26,13 +26,13 @@ task_tracker_state::~task_tracker_state() {
 caf::result<proto::Reply> task_tracker_state::get(proto::GetRequest& x) {
   if (x.wait_ms() == 0 || !lead.ready
       || waits_for_ends.size() >= options.max_waits)
-    return get_reply(*store, x, live_amendment(), options.history.keep);
+    return get_reply(*store, x, live_amendment(), &history.limits());
   auto open = parse_ids(x.ids());
   auto can_wait = open && store->read([&](const table_view& view, uint64_t) {
     end_waits<end_wait>::drop_ended(view, open.value());
   });
   if (!can_wait || open.value().empty())
-    return get_reply(*store, x, live_amendment(), options.history.keep);
+    return get_reply(*store, x, live_amendment(), &history.limits());
   // The request has passed its read barrier, so a later reply is at least as up
   // to date.
   auto promise = self->make_response_promise<proto::Reply>();
@@ -65,7 +65,7 @@ void task_tracker_state::review_waits() {
 void task_tracker_state::answer_wait(uint64_t number) {
   if (auto x = waits_for_ends.take(number))
     x->promise.deliver(
-      get_reply(*store, x->request, live_amendment(), options.history.keep));
+      get_reply(*store, x->request, live_amendment(), &history.limits()));
 }
 
 void task_tracker_state::refuse_waits() {

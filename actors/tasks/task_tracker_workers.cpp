@@ -67,7 +67,13 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
                                 + ": it must register first"});
     return ack;
   }
+  // This answer promises nothing, so it needs no barrier.
+  if (x.is_idle() && book.count({x.node(), x.incarnation()}) == 0) {
+    ack.set_is_idle(true);
+    return ack;
+  }
   book.heard({x.node(), x.incarnation()}, now);
+  confirm_leases(x, ack);
   if (x.number() == 0)
     unconfirmed.note_backlog(x.node(), now);
   for (auto& report : *x.mutable_attempts()) {
@@ -107,6 +113,17 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
                  promise.deliver(std::move(ack));
                });
   return promise;
+}
+
+void task_tracker_state::confirm_leases(const proto::Report& x,
+                                        proto::ReportAck& out) {
+  const worker_key who{x.node(), x.incarnation()};
+  for (auto& ref : x.awaits_lease())
+    if (auto* held = book.find(to_attempt_key(ref));
+        held && held->worker == who && !held->ended)
+      *out.add_may_start() = ref;
+    else
+      stop_attempt(who, to_attempt_key(ref), proto::LEASE_EXPIRED);
 }
 
 void task_tracker_state::complete_end(const std::string& node,

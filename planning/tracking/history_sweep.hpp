@@ -4,16 +4,18 @@
 #pragma once
 
 #include "proto/command.pb.h"
+#include "storage/query/class_walk.hpp"
 #include "storage/query/firing_walk.hpp"
 #include "storage/query/history_walk.hpp"
 
 #include <chrono>
 #include <optional>
+#include <vector>
 
 namespace coppice {
 
-/// Decides when a leader removes tasks that ended long ago, and the keys of
-/// their triggers.
+/// Decides when a leader removes tasks that ended long ago, the keys of
+/// their triggers, and the classes that no task has.
 class history_sweep {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -38,6 +40,13 @@ public:
     return !is_proposing_ && now >= due_at_;
   }
 
+  const history_limits& limits() const {
+    return limits_;
+  }
+
+  /// Applies the products' own limits.
+  void set_products(const limits_by_product& xs, time_point now);
+
   /// Keeps time without the lead from counting as time that a sweep has taken.
   void postpone(time_point now);
 
@@ -57,11 +66,20 @@ private:
   bool add_firings(const table_view& view, moment at,
                    proto::ForgetCommand& out);
 
+  /// Adds unused classes.
+  /// @returns Whether there may be more.
+  bool add_classes(const table_view& view, moment at,
+                   proto::ForgetCommand& out);
+
   history_limits limits_;
   history_walk tasks_;
   firing_walk firings_;
+  class_walk classes_;
+  /// The result of the last walk, as far as it has not been proposed.
+  std::vector<uint32_t> unused_classes_;
   time_point due_at_;
   time_point firings_due_at_;
+  time_point classes_due_at_;
   bool is_proposing_ = false;
 };
 

@@ -3,6 +3,7 @@
 
 #include "runtime/share/product_limits.hpp"
 
+#include "runtime/text/duration.hpp"
 #include "runtime/text/size_text.hpp"
 
 #include <algorithm>
@@ -41,6 +42,10 @@ result<> check_limits(const proto::ProductLimits& x) {
   if (x.has_share() && (x.share() == 0 || x.share() > max_share))
     return error{ec::invalid_argument,
                  "a share is 1 to " + std::to_string(max_share)};
+  if (x.has_history_ms()
+      && (x.history_ms() < min_history.count()
+          || x.history_ms() > max_history.count()))
+    return error{ec::invalid_argument, "a history lasts 1s to 3650d"};
   return ok();
 }
 
@@ -58,6 +63,8 @@ void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to) {
     to.clear_max_file_bytes();
   if (reset.has_max_waiting())
     to.clear_max_waiting();
+  if (reset.has_history_ms())
+    to.clear_history_ms();
   to.MergeFrom(change.set());
 }
 
@@ -82,6 +89,12 @@ std::string describe(const proto::LimitsChange& x) {
         + (n == 1 ? "" : "s"));
   else if (x.reset().has_max_waiting())
     add("no cap on unfinished tasks");
+  if (x.set().has_history_ms())
+    add("a history of "
+        + format_duration(std::chrono::milliseconds{x.set().history_ms()})
+        + " for successful tasks");
+  else if (x.reset().has_history_ms())
+    add("the usual history");
   return out;
 }
 

@@ -7,12 +7,18 @@
 #include "runtime/error.hpp"
 #include "runtime/task/resources.hpp"
 
+#include <chrono>
 #include <cstdint>
 #include <map>
 #include <optional>
 #include <string>
 
 namespace coppice {
+
+/// The range of a product's history, which is that of `history.keep`.
+inline constexpr std::chrono::milliseconds min_history{1'000};
+inline constexpr std::chrono::milliseconds max_history
+  = std::chrono::days{3'650};
 
 inline constexpr uint32_t max_share = 1'000'000;
 

@@ -26,15 +26,42 @@ task_id end_of_binding(const task_id& x) {
 
 } // namespace
 
+void history_limits::set_products(const limits_by_product& xs) {
+  of_successes.clear();
+  for (auto& [product, x] : xs)
+    if (x.has_history_ms())
+      of_successes[product]
+        = std::max(std::chrono::milliseconds{x.history_ms()}, dedupe_window);
+}
+
+std::chrono::milliseconds
+history_limits::keep_for(uint32_t product, const proto::TaskRow& x) const {
+  auto own = x.state() == proto::SUCCEEDED ? of_successes.find(product)
+                                           : of_successes.end();
+  return std::max(own == of_successes.end() ? keep : own->second,
+                  std::chrono::milliseconds{x.keep_ms()});
+}
+
+std::chrono::milliseconds history_limits::shortest(uint32_t product) const {
+  auto own = of_successes.find(product);
+  return own == of_successes.end() ? keep : std::min(keep, own->second);
+}
+
+std::chrono::milliseconds history_limits::shortest() const {
+  auto out = keep;
+  for (auto& [product, x] : of_successes)
+    out = std::min(out, x);
+  return out;
+}
+
 history_step history_walk::step(const table_view& view, int64_t now_ms,
                                 std::chrono::nanoseconds elapsed) {
   history_step out;
-  auto last_ms = now_ms - limits_.keep.count();
   auto growth = static_cast<size_t>(
-    std::min(1 + elapsed / history_pause(limits_.keep), max_step_growth));
+    std::min(1 + elapsed / history_pause(limits_.shortest()), max_step_growth));
   budget left{limits_.max_rows * growth, limits_.max_ids * growth};
   while (!left.is_spent()) {
-    if (walk_on(view, last_ms, left, out))
+    if (walk_on(view, now_ms, left, out))
       continue;
     restart();
     out.finished = true;
@@ -43,24 +70,23 @@ history_step history_walk::step(const table_view& view, int64_t now_ms,
   return out;
 }
 
-bool history_walk::walk_on(const table_view& view, int64_t last_ms,
-                           budget& left, history_step& out) {
+bool history_walk::walk_on(const table_view& view, int64_t now_ms, budget& left,
+                           history_step& out) {
   auto found = false;
   auto begin = after_;
-  auto extra_ms = [this](const proto::TaskRow& x) {
-    return std::max<int64_t>(x.keep_ms() - limits_.keep.count(), 0);
-  };
   for_each_task(
     view, begin, 0, [&](const task_id& id, const proto::TaskRow& row) {
       found = true;
       --left.rows;
-      if (row.submitted_ms() > last_ms) {
+      if (row.submitted_ms() > now_ms - limits_.shortest(id.product).count()) {
         after_ = end_of_binding(id);
         return false;
       }
       after_ = id;
       auto is_due = [&](const proto::TaskRow& x) {
-        return has_ended(x.state()) && x.changed_ms() + extra_ms(x) <= last_ms;
+        return has_ended(x.state())
+               && now_ms - x.changed_ms()
+                    >= limits_.keep_for(id.product, x).count();
       };
       auto whole = get_whole(view, id, row);
       if (!whole || is_due(*whole)) {

@@ -3,12 +3,15 @@
 
 #pragma once
 
+#include "proto/command.pb.h"
+#include "runtime/share/product_limits.hpp"
 #include "runtime/task/task_id.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <vector>
 
 namespace coppice {
@@ -26,11 +29,28 @@ struct history_limits {
 
   /// How long the key of a run that a schedule started is kept.
   std::chrono::milliseconds firings{std::chrono::hours{400 * 24}};
+  /// The option `dedupe.window`, which bounds *of_successes* from below.
+  std::chrono::milliseconds dedupe_window{0};
+  /// Replaces *keep* for the successful tasks of these products.
+  std::map<uint32_t, std::chrono::milliseconds> of_successes{};
+
+  /// Sets *of_successes*.
+  void set_products(const limits_by_product& xs);
+
+  /// Returns how long a task of *product* is kept that has ended like *x*.
+  std::chrono::milliseconds keep_for(uint32_t product,
+                                     const proto::TaskRow& x) const;
+
+  /// Returns the shortest time for which a task of *product* is kept.
+  std::chrono::milliseconds shortest(uint32_t product) const;
+
+  /// Likewise for all products.
+  std::chrono::milliseconds shortest() const;
 };
 
 /// Result of a step.
 struct history_step {
-  /// Tasks that ended at least `keep` ago, ordered by id.
+  /// Tasks that ended long enough ago, ordered by id.
   std::vector<task_id> due;
 
   /// The walk is complete; the next step starts over.
@@ -62,6 +82,10 @@ public:
   history_step step(const table_view& view, int64_t now_ms,
                     std::chrono::nanoseconds elapsed = {});
 
+  void set_limits(history_limits xs) {
+    limits_ = std::move(xs);
+  }
+
   /// Makes the next step start over.
   void restart() noexcept {
     after_ = {};
@@ -82,10 +106,10 @@ private:
 
   // -- modifiers --------------------------------------------------------------
 
-  /// Continues until it finds a task submitted after *last_ms*, and then skips
+  /// Continues until it finds a task that is too recent, and then skips
   /// the rest of its binding; or until a limit or the end is reached.
   /// @returns Whether there was a task.
-  bool walk_on(const table_view& view, int64_t last_ms, budget& left,
+  bool walk_on(const table_view& view, int64_t now_ms, budget& left,
                history_step& out);
 
   // -- member variables -------------------------------------------------------

@@ -289,12 +289,12 @@ void name_work(const table_view& view, const task_id& id, spec_reader& specs,
 }
 
 int64_t removal_date(const table_view& view, const task_id& id,
-                     std::chrono::milliseconds keep) {
+                     const history_limits& limits) {
   auto row = get_task(view, outermost_of(view, id));
   if (!row || !has_ended(row->state()))
     return 0;
   return to_date(view,
-                 row->changed_ms() + std::max(keep.count(), row->keep_ms()));
+                 row->changed_ms() + limits.keep_for(id.product, *row).count());
 }
 
 result<proto::Task> read_task(const table_view& view, const task_id& id,

@@ -10,6 +10,7 @@
 #include "runtime/task/clocks.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/worker_key.hpp"
+#include "storage/query/history_walk.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/tables/table_view.hpp"
 
@@ -36,9 +37,8 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
 
 /// Returns `Task::removal_ms`; 0 until the task, and all that it is part of,
 /// have ended.
-/// @param keep The option `history.keep`.
 int64_t removal_date(const table_view& view, const task_id& id,
-                     std::chrono::milliseconds keep);
+                     const history_limits& limits);
 
 /// Called for each task of a list before its state is checked: adds what only
 /// the leader's memory knows.

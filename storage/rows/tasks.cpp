@@ -122,7 +122,8 @@ void erase_task(table_view& view, const task_id& id) {
 
 error no_such_task(const task_id& id) {
   return {ec::not_found, "there is no task " + to_string(id)
-                           + "; ended tasks are kept for history.keep"};
+                           + "; ended tasks are kept for history.keep, or for "
+                             "the history of their product"};
 }
 
 uint64_t next_sequence(table_view& view, uint32_t product, uint32_t binding,

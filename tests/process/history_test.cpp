@@ -53,7 +53,8 @@ CAF_TEST(an ended task vanishes and its key is accepted anew) {
   auto said = coppice({"task", id});
   CAF_CHECK_EQUAL(said.code, 4);
   CAF_CHECK(contains(said.err, "there is no task " + id
-                                 + "; ended tasks are kept for history.keep"));
+                                 + "; ended tasks are kept for history.keep, "
+                                   "or for the history of their product"));
   auto again = submit(*c, {noop("k")}).at(0);
   CAF_CHECK_NOT_EQUAL(again, id);
   // It is still gone after a restart.

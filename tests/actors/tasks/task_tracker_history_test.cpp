@@ -117,8 +117,9 @@ CAF_TEST(an ended task is removed and its key accepted anew) {
 CAF_TEST(who asks for a removed task is told why it is not there) {
   auto id = ended();
   pass(1200ms);
-  auto text
-    = "there is no task " + id + "; ended tasks are kept for history.keep";
+  auto text = "there is no task " + id
+              + "; ended tasks are kept for history.keep, or for the history "
+                "of their product";
   proto::Request get;
   get.mutable_get()->add_ids(id);
   auto got = ask(get);
@@ -233,6 +234,22 @@ CAF_TEST(who is refused tries again after a pause and not before) {
   list.mutable_list();
   auto reply = need(request<proto::Reply>(tracker, list));
   CAF_CHECK_EQUAL(reply.list().tasks_size(), 1);
+}
+
+CAF_TEST(a product keeps its successes for its own time) {
+  cluster_facts facts;
+  facts.limits[1].set_history_ms(3'600'000);
+  caf::anon_send(tracker, facts);
+  auto worker = connect();
+  auto id = submit();
+  pull(worker, 1);
+  report(worker, ending(worker->got.at(0), proto::SUCCEEDED));
+  auto cancelled = ended();
+  pass(1200ms);
+  CAF_CHECK(!is_gone(id) && is_gone(cancelled));
+  caf::anon_send(tracker, cluster_facts{});
+  pass(1200ms);
+  CAF_CHECK(is_gone(id));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

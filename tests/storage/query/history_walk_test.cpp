@@ -197,6 +197,23 @@ CAF_TEST(a walk finds what a look at every row finds) {
   }
 }
 
+CAF_TEST(a product replaces the history of its successes only) {
+  limits_by_product products;
+  products[1].set_history_ms(1'000);
+  products[2].set_history_ms(60'000);
+  auto aut = limits(10, 10);
+  aut.dedupe_window = 3s;
+  aut.set_products(products);
+  proto::TaskRow row;
+  row.set_state(proto::SUCCEEDED);
+  CAF_CHECK(aut.keep_for(1, row) == 3s && aut.keep_for(2, row) == 60s);
+  CAF_CHECK(aut.keep_for(3, row) == 10s && aut.shortest() == 3s);
+  row.set_keep_ms(5'000);
+  CAF_CHECK(aut.keep_for(1, row) == 5s);
+  row.set_state(proto::FAILED);
+  CAF_CHECK(aut.keep_for(1, row) == 10s && aut.keep_for(2, row) == 10s);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
 
 CAF_TEST(the pause between walks is a small part of what is kept) {

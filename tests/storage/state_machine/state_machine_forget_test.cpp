@@ -188,7 +188,8 @@ CAF_TEST(late news of a forgotten task are refused) {
   CAF_CHECK(!machine.lease(id, 3).granted());
   CAF_CHECK(!machine.wake(id).queued());
   auto text = "there is no task " + to_string(test::machine::key(id))
-              + "; ended tasks are kept for history.keep";
+              + "; ended tasks are kept for history.keep, or for the history "
+                "of their product";
   auto retried = machine.retry(id);
   CAF_CHECK_EQUAL(retried.error().message(), text);
   auto cancelled = machine.cancel(id);
