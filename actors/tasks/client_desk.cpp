@@ -77,6 +77,10 @@ caf::result<proto::Reply> client_desk_state::lease_tasks(proto::Request& x) {
   }
   if (!okay)
     return refusal(okay.error());
+  if (x.is_watch())
+    return self->delegate(scheduler, std::move(x));
+  if (is_recall(wanted))
+    caf::anon_send(scheduler, x); // Ends the watches of that request.
   if (!is_recall(wanted) || clients.contains(wanted.client()))
     return pass(std::string{wanted.client()}, x);
   proto::Reply nothing;

@@ -8,8 +8,8 @@
 #include "actors/tasks/task_reads.hpp"
 #include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
-#include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "storage/query/task_query.hpp"
@@ -28,16 +28,8 @@ namespace {
 /// Pause before failed leases are retried.
 constexpr auto retry_pause = std::chrono::milliseconds{200};
 
-std::vector<std::string> strings(const auto& xs) {
-  return {xs.begin(), xs.end()};
-}
-
-std::vector<pool_limit> limits_of(const proto::ClassRow& x) {
-  std::vector<pool_limit> out;
-  for (auto& pool : x.pools())
-    out.push_back({pool.name(), pool.places()});
-  return out;
-}
+/// The TASK_TRACKER repeats a query about free capacity within this time.
+constexpr auto room_query_lifetime = std::chrono::seconds{3};
 
 /// Moves assignments into messages, and sums up what each takes.
 auto cut_delivery(job_scheduler_state::delivery& x, batch_limit limit) {
@@ -84,8 +76,7 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
   tracker = std::move(task_tracker);
   load_kinds();
   return store->read([this](const table_view& view, uint64_t) {
-    for (uint32_t number = 1; load_class(view, number);)
-      ++number;
+    load_used_classes(view);
     std::set<uint32_t> products;
     for (auto& waiting : get_queues(view)) {
       queue.mark_ready(waiting.product, waiting.task_class);
@@ -95,37 +86,6 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
     if (has_node_rules(view))
       schedule_review();
   });
-}
-
-bool job_scheduler_state::load_class(const table_view& view, uint32_t number) {
-  auto row = get_class(view, number);
-  if (row)
-    add_class(number,
-              {row->kind(),
-               strings(row->labels()),
-               {std::max(row->weight(), 1u), row->ram_mib(), row->gpus()},
-               limits_of(*row)});
-  return row.has_value();
-}
-
-void job_scheduler_state::learn_class(uint32_t number) {
-  auto loaded = store->read(
-    [&](const table_view& view, uint64_t) { load_class(view, number); });
-  if (loaded)
-    return;
-  // Its tasks would wait for ever; the next start reads all queues again.
-  log::error("{} cannot read a class of tasks: {}", options.group,
-             to_string(loaded.error()));
-  self->quit(caf::make_error(caf::sec::runtime_error));
-}
-
-void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
-  if (!classes.try_emplace(needs, number).second)
-    return;
-  auto rules = unpack_class_labels(needs.labels);
-  queue.define_class(number, needs.kind, rules, needs.size, needs.pools);
-  if (queue.is_preemptible(number))
-    preemptible.classes.emplace(number, needs.size);
 }
 
 void job_scheduler_state::load_kinds() {
@@ -159,6 +119,8 @@ caf::result<proto::Reply> job_scheduler_state::on_request(proto::Request& x) {
       return submit(x);
     case proto::Request::kDemand:
       return on_demand(x.demand());
+    case proto::Request::kLeaseTasks:
+      return on_watch(x.lease_tasks());
     case proto::Request::kExplain:
       return explain(x);
     case proto::Request::kNodes:
@@ -171,73 +133,19 @@ caf::result<proto::Reply> job_scheduler_state::on_request(proto::Request& x) {
   }
 }
 
-// -- pulls --------------------------------------------------------------------
-
-void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
-  worker_key key{x.node(), x.incarnation()};
-  auto [i, added] = workers.try_emplace(key);
-  auto& w = i->second;
-  if (!added && w.connection != x.connection()) {
-    queue.withdraw(key); // Its savings ended with the connection.
-    queue.forget_reports(key);
-    i->second = worker{};
-    added = true;
+caf::result<proto::Reply>
+job_scheduler_state::on_watch(const proto::LeaseTasksRequest& x) {
+  if (is_recall(x)) {
+    watches.recall(x);
+    return proto::Reply{};
   }
-  if (added) {
-    w.handle = from;
-    w.connection = x.connection();
-    w.kinds = strings(x.kinds());
-    w.labels = strings(x.labels());
-    managers.apply(key.node, w.labels);
-    self->monitor(from);
-    load_kinds();
-  }
-  w.credit.pulled(read_offer(x), x.seen(), read_holdings(x));
-  queue.hear_running(key, read_running(x, read_clock()),
-                     {x.seen(), w.credit.sent()});
-  refresh_offer(key);
-  queue.hear_holdings(key, w.credit.held());
-  queue.hear_files(key, x);
-  for (auto& end : x.ended())
-    queue.hear_end(end.first, end.second);
-  queue.hear(key, read_saving_news(x));
+  auto promise = self->make_response_promise<proto::Reply>();
+  watches.add(x, read_clock(), promise);
   schedule_dispatch();
+  return promise;
 }
 
-void job_scheduler_state::refresh_offer(const worker_key& key) {
-  auto i = workers.find(key);
-  if (i == workers.end())
-    return;
-  auto& w = i->second;
-  auto gone = down.find(key.node);
-  if (options.awaits_nodes
-      || (gone != down.end() && gone->second == key.incarnation)
-      || drained.count(key.node) > 0)
-    return queue.withdraw(key);
-  auto slots = w.credit.available();
-  switch (bad_nodes.judge(key.node, self->clock().now())) {
-    case quarantine::standing::open:
-      return queue.offer(key, w.kinds, w.labels, slots);
-    case quarantine::standing::trial_due:
-      slots.free = std::min(slots.free, 1u);
-      return queue.offer(key, w.kinds, w.labels, slots);
-    default:
-      return queue.withdraw(key);
-  }
-}
-
-void job_scheduler_state::refresh_offers(const std::string& node) {
-  auto i = workers.lower_bound({node, 0});
-  for (; i != workers.end() && i->first.node == node; ++i)
-    refresh_offer(i->first);
-}
-
-void job_scheduler_state::relabel_workers() {
-  for (auto& [key, w] : workers) {
-    managers.apply(key.node, w.labels);
-    refresh_offer(key);
-  }
-}
+// -- nodes and queues ---------------------------------------------------------
 
 void job_scheduler_state::on_nodes(const node_news& x) {
   auto is_first = std::exchange(options.awaits_nodes, false);
@@ -264,23 +172,12 @@ void job_scheduler_state::on_nodes(const node_news& x) {
   schedule_dispatch();
 }
 
-void job_scheduler_state::on_down(const caf::down_msg& x) {
-  for (auto i = workers.begin(); i != workers.end();) {
-    if (i->second.handle.address() == x.source) {
-      queue.withdraw(i->first);
-      queue.hear_holdings(i->first, {});
-      queue.forget_reports(i->first);
-      i = workers.erase(i);
-    } else {
-      ++i;
-    }
-  }
-}
-
 room_answer job_scheduler_state::on_room(const room_question& x) {
   for (auto number : x.classes)
-    if (!queue.known_class(number))
-      learn_class(number);
+    learn_class(number);
+  // Stale offers count as full, until the next query.
+  needs_rooms_until = self->clock().now() + room_query_lifetime;
+  awaits_offers(read_clock());
   return {queue.rooms_for(x.classes, x.silent)};
 }
 
@@ -292,8 +189,7 @@ void job_scheduler_state::on_ready(const ready_queues& xs) {
       continue;
     }
     // A task whose memory has grown may be the first of its class.
-    if (!queue.known_class(x.task_class))
-      learn_class(x.task_class);
+    learn_class(x.task_class);
     queue.mark_ready(x.product, x.task_class, x.first);
     schedule_dispatch();
   }
@@ -302,6 +198,7 @@ void job_scheduler_state::on_ready(const ready_queues& xs) {
 // -- leases -------------------------------------------------------------------
 
 void job_scheduler_state::schedule_dispatch() {
+  has_updates = true;
   // One round covers everything that waits in the mailbox.
   if (std::exchange(dispatch_scheduled, true))
     return;
@@ -310,9 +207,9 @@ void job_scheduler_state::schedule_dispatch() {
 
 void job_scheduler_state::on_dispatch() {
   dispatch_scheduled = false;
-  read_clock();
+  review_classes();
   keep_ticking();
-  if (is_settling())
+  if (awaits_offers(read_clock()) || is_settling())
     return;
   auto round = std::make_shared<lease_round>();
   proto::Command command;
@@ -321,6 +218,8 @@ void job_scheduler_state::on_dispatch() {
     auto reader = reader_of(view);
     round->picks = queue.pick_all(reader, options.max_leases);
     round->changes = get_change_count(view);
+    if (queue.has_own_waiting())
+      watches.wake(queue, reader);
     ask_other_shards(view, reader.unclear());
     if (!review_scheduled && has_node_rules(view))
       schedule_review();

@@ -6,13 +6,16 @@
 #include "actors/observed.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
+#include "actors/tasks/task_watches.hpp"
 #include "planning/manager_labels.hpp"
 #include "planning/node_rule_review.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/dispatch/dispatcher.hpp"
+#include "runtime/dispatch/stale_offers.hpp"
 #include "runtime/dispatch/worker_credit.hpp"
 #include "runtime/health/quarantine.hpp"
 #include "runtime/share/backlog_watch.hpp"
+#include "runtime/share/demand_outbox.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/spec_pattern.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -166,7 +169,8 @@ struct job_scheduler_state {
 
   caf::result<proto::Reply> on_request(proto::Request& x);
 
-  void on_pull(proto::Pull& x, worker_actor& from);
+  /// See `Request.is_watch`.
+  caf::result<proto::Reply> on_watch(const proto::LeaseTasksRequest& x);
 
   void on_ready(const ready_queues& xs);
 
@@ -180,7 +184,48 @@ struct job_scheduler_state {
 
   void on_dispatch();
 
+  // -- workers (job_scheduler_workers.cpp) ------------------------------------
+
+  void on_pull(proto::Pull& x, worker_actor& from);
+
   void on_down(const caf::down_msg& x);
+
+  void refresh_offer(const worker_key& key);
+
+  void refresh_offers(const std::string& node);
+
+  /// Applies `managers` to all workers, and refreshes their offers.
+  void relabel_workers();
+
+  /// Returns whether this shard must know all changes of the workers' offers.
+  bool needs_offers() const;
+
+  /// Asks the workers for the offers that are stale, if they are needed.
+  /// @returns Whether decisions should wait for the answers.
+  bool awaits_offers(std::chrono::milliseconds now);
+
+  /// Sends no tasks, which makes the worker report changes for a while.
+  void request_pulls(worker& to);
+
+  // -- classes (job_scheduler_classes.cpp) ------------------------------------
+
+  /// Reads a class from the tables, unless it is known.
+  void learn_class(uint32_t number);
+
+  /// Likewise. Returns false if there is no such class.
+  bool load_class(const table_view& view, uint32_t number);
+
+  void add_class(uint32_t number, const class_needs& needs);
+
+  /// Returns the number of a class; 0 if the tables do not have it.
+  /// @pre The class has no pools.
+  uint32_t class_with(const class_needs& needs);
+
+  /// Keeps exactly the classes of queued and leased tasks in memory.
+  void load_used_classes(const table_view& view);
+
+  /// Does that if it is due.
+  void review_classes();
 
   // -- handlers: bad nodes (job_scheduler_quarantine.cpp) ---------------------
 
@@ -221,7 +266,9 @@ struct job_scheduler_state {
   /// again.
   void read_queue(const std::function<void(queue_reader&)>& f);
 
-  void tell_demand();
+  void update_demand();
+
+  void send_demands();
 
   void make_room();
 
@@ -329,26 +376,12 @@ struct job_scheduler_state {
 
   void schedule_dispatch();
 
-  void refresh_offer(const worker_key& key);
-
-  void refresh_offers(const std::string& node);
-
-  /// Applies `managers` to all workers, and refreshes their offers.
-  void relabel_workers();
-
   /// Reads the kinds that workers registered.
-  void learn_class(uint32_t number);
-
   void load_kinds();
 
   /// Looks up a kind that is not in `kinds`: the worker that registered it may
   /// not have pulled since.
   void learn_kind(const std::string& kind);
-
-  void add_class(uint32_t number, const class_needs& needs);
-
-  /// Reads a class from the tables. Returns false if there is no such class.
-  bool load_class(const table_view& view, uint32_t number);
 
   // -- member variables -------------------------------------------------------
 
@@ -374,8 +407,10 @@ struct job_scheduler_state {
 
   manager_labels managers;
 
-  /// Numbers of the classes seen so far.
+  /// Numbers of the classes that `queue` knows.
   std::map<class_needs, uint32_t> classes;
+
+  caf::actor_clock::time_point classes_reviewed_at;
 
   /// Incarnation of each node that is down.
   std::map<std::string, uint64_t> down;
@@ -418,8 +453,20 @@ struct job_scheduler_state {
 
   bool tick_scheduled = false;
 
-  /// The last demand that it sent was not empty.
-  bool has_demanded = false;
+  /// Something has happened since the last tick that did its work.
+  bool has_updates = false;
+
+  /// When that tick was.
+  std::chrono::milliseconds polled_at{0};
+
+  demand_outbox demands;
+
+  stale_offers stale;
+
+  /// The TASK_TRACKER has asked about free capacity shortly before this.
+  caf::actor_clock::time_point needs_rooms_until;
+
+  task_watches watches;
 
   movable_question preemptible;
 

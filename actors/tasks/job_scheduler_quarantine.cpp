@@ -73,8 +73,10 @@ void job_scheduler_state::on_end(const attempt_end& x) {
     auto row = get_task(view, x.task).value_or(proto::TaskRow{});
     if (row.has_node_rule())
       schedule_review();
-    auto nodes = able_nodes(row.has_node_rule() ? row.node_rule().usual_class()
-                                                : row.task_class());
+    auto task_class
+      = row.has_node_rule() ? row.node_rule().usual_class() : row.task_class();
+    load_class(view, task_class);
+    auto nodes = able_nodes(task_class);
     if (is_piece(row))
       add_witnesses(view, row, nodes, failure);
     return nodes.size();

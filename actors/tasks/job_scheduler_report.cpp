@@ -15,10 +15,13 @@ namespace coppice {
 std::string inspect_state(const job_scheduler_state& x) {
   state_report out;
   out.line(fmt::format("{} workers", x.workers.size()));
-  out.list("offers", x.workers, [](auto& worker) {
+  out.list("offers", x.workers, [&](auto& worker) {
     auto offer = worker.second.credit.available();
-    return fmt::format("{}: {} free of {}", worker.first.node,
-                       to_string(offer.idle), to_string(offer.total));
+    return fmt::format(
+      "{}: {} of {} slots, {} of {} MiB and {} of {} GPUs free{}",
+      worker.first.node, offer.idle.slots, offer.total.slots,
+      offer.idle.ram_mib, offer.total.ram_mib, offer.idle.gpus,
+      offer.total.gpus, x.stale.contains(worker.first) ? " (stale)" : "");
   });
   out.line(fmt::format("classes of tasks: {}", x.classes.size()));
   out.line(fmt::format("queues with waiting tasks: {}", x.queue.ready_pairs()));

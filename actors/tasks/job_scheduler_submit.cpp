@@ -88,6 +88,7 @@ struct job_scheduler_state::submission {
 
 caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   auto& request = *asked.mutable_submit();
+  review_classes();
   product_routes products;
   for (auto& x : request.products())
     products[x.name()] = &x;
@@ -142,6 +143,7 @@ void job_scheduler_state::keep_and_submit(
 }
 
 caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
+  review_classes();
   // A run keeps the binding that it was submitted to, even if its product has
   // moved since.
   std::map<uint32_t, proto::ProductRoute> known;
@@ -241,10 +243,8 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products,
   item.idempotency_key = *key;
   item.bytes = std::move(bytes);
   item.checked = previous;
-  auto known = may_start_at_once(*previous) ? classes.find(previous->needs)
-                                            : classes.end();
-  if (known != classes.end()) {
-    item.task_class = known->second;
+  if (previous->needs.pools.empty() && may_start_at_once(*previous)) {
+    item.task_class = class_with(previous->needs);
     item.claimed = queue.claim(item.task_class);
   }
   return item;
@@ -368,8 +368,7 @@ void job_scheduler_state::item_submitted(accepted& item,
         assignment->set_owner(get_owner(view, from_ref(said.id())));
       });
   } else if (said.task_class() != 0) {
-    if (said.task_class() != item.task_class)
-      add_class(said.task_class(), item.checked->needs);
+    add_class(said.task_class(), item.checked->needs);
     queue.mark_ready(said.id().product(), said.task_class(),
                      queue_position{item.checked->spec.priority(),
                                     said.id().binding(), said.id().sequence()});

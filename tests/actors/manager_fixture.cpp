@@ -219,8 +219,9 @@ worker_ptr manager_fixture::connect(const std::string& node,
   return x;
 }
 
-void manager_fixture::pull(const worker_ptr& x, uint32_t free) {
+void manager_fixture::pull(const worker_ptr& x, uint32_t free, bool is_last) {
   proto::Pull out;
+  out.set_is_last(is_last);
   out.set_node(x->node);
   out.set_incarnation(x->incarnation);
   out.set_connection(x->connection);

@@ -138,7 +138,7 @@ struct manager_fixture : test_coordinator_fixture<> {
   /// Starts a worker that says hello.
   worker_ptr connect(const std::string& node = "n1", uint64_t incarnation = 1);
 
-  void pull(const worker_ptr& x, uint32_t free);
+  void pull(const worker_ptr& x, uint32_t free, bool is_last = false);
 
   /// Ends the connection of *x*.
   void disconnect(const worker_ptr& x);
