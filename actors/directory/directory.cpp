@@ -489,6 +489,7 @@ directory(observed_pointer<directory_impl, directory_state> self,
       return self->state.on_find(group);
     },
     [self](atom::overdue, uint64_t number) { self->state.give_up(number); },
+    [self](atom::tick, uint64_t walk) { self->state.on_walk_timer(walk); },
     [self](atom::retire) { self->state.options.stop(); },
     [self](lead_info& x) { self->state.on_lead(x); },
     [self](leader_address& x) { self->state.on_leader(x); },

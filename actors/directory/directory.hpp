@@ -43,7 +43,8 @@ namespace coppice {
 using directory_impl
   = local_directory_actor::extend_with<manager_finder>::extend<
     caf::reacts_to<peer_links_actor>, caf::reacts_to<local_state_monitor_actor>,
-    caf::reacts_to<atom::overdue, uint64_t>, caf::reacts_to<atom::retire>>;
+    caf::reacts_to<atom::overdue, uint64_t>, caf::reacts_to<atom::retire>,
+    caf::reacts_to<atom::tick, uint64_t>>;
 
 /// Start options of the DIRECTORY.
 struct directory_options {
@@ -57,6 +58,8 @@ struct directory_options {
   std::function<void()> stop;
   /// `cluster.shards`: how many shards there will be, at least 1.
   uint32_t shards = 1;
+  /// `dedupe.window`.
+  std::chrono::milliseconds dedupe_window{0};
   /// `cluster.name`.
   std::string cluster{};
   /// Supervisor of this node's parts; invalid in tests and own clusters.
@@ -454,8 +457,20 @@ struct directory_state {
 
   void attach_lease_outputs(const proto::Request& x, const reply_handler& f);
 
-  /// Asks the next shard.
-  void visit_for_leases(const lease_walk_ptr& x);
+  /// Takes the next step of a request, unless it waits for a visit.
+  void continue_walk(const lease_walk_ptr& x);
+
+  /// Asks the next shard for leases.
+  void visit_for_leases(const lease_walk_ptr& x,
+                        std::chrono::milliseconds wait);
+
+  /// Makes a visit due once the shard has a task for the client.
+  void watch_for_tasks(const lease_walk_ptr& x, uint32_t shard,
+                       std::chrono::milliseconds wait);
+
+  void revisit_later(lease_walk& x, uint32_t shard);
+
+  void on_walk_timer(uint64_t number);
 
   void end_walk(const lease_walk_ptr& x, proto::Reply& reply);
 
@@ -512,7 +527,9 @@ struct directory_state {
   uint64_t last_question = 0;
 
   /// Unanswered requests for tasks.
-  std::set<lease_walk_ptr> lease_walks;
+  std::map<uint64_t, lease_walk_ptr> lease_walks;
+
+  uint64_t last_lease_walk = 0;
 
   /// Shard that the next request for tasks begins with.
   size_t next_shard = 0;

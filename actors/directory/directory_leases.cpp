@@ -12,6 +12,7 @@
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <set>
 #include <utility>
 
@@ -19,40 +20,61 @@ namespace coppice {
 
 namespace {
 
-/// Maximum wait at one of several shards per visit.
-constexpr std::chrono::milliseconds visit_time{1'000};
+/// Maximum duration of a watch, which outlasts its request if another shard has
+/// had a task.
+constexpr std::chrono::milliseconds max_watch_time{5'000};
+
+/// Delay before the next visit to a shard that cannot be watched.
+constexpr std::chrono::milliseconds revisit_delay{1'000};
 
 /// Minimum remaining time for another visit.
 constexpr auto least_wait = std::chrono::milliseconds{10};
 
 } // namespace
 
+/// A request first visits each shard without waiting. It then watches them all,
+/// and visits those that answer. Only a visit leases, and one at a time.
 struct directory_state::lease_walk {
   proto::LeaseTasksRequest request;
   /// See `Request.by`.
   std::string by;
-  /// In the order of the visits.
+  uint64_t number = 0;
   std::vector<uint32_t> shards;
   caf::actor_clock::time_point ends;
-  /// Number of visits so far. Those of the first round do not wait.
+  /// The shards to visit next.
+  std::deque<uint32_t> due;
+  /// The shards to watch once no visit is due.
+  std::vector<uint32_t> visited;
+  /// The shards to visit after `revisit_delay`.
+  std::vector<uint32_t> delayed;
+  /// The shards whose last visit has failed.
+  std::set<uint32_t> failed;
   size_t visits = 0;
-  /// Start of the last visit, and its maximum duration.
-  caf::actor_clock::time_point visited;
-  std::chrono::milliseconds waits{0};
-  /// Shards that could not be asked in this round.
-  size_t failures = 0;
+  bool is_visiting = false;
+  bool has_end_timer = false;
   /// Whether the client has stopped waiting.
   bool is_recalled = false;
   reply_handler answer;
+
+  proto::Request request_for(std::chrono::milliseconds wait) const {
+    proto::Request out;
+    out.set_by(by);
+    *out.mutable_lease_tasks() = request;
+    *out.mutable_lease_tasks()->mutable_wait()
+      = to_proto(std::max(wait, std::chrono::milliseconds{0}));
+    return out;
+  }
 };
 
 void directory_state::lease_tasks(const proto::Request& request,
                                   const reply_handler& f) {
   auto& x = request.lease_tasks();
   if (is_recall(x)) {
-    for (auto& walk : lease_walks)
-      if (is_recalled(walk->request, x))
+    for (auto i = lease_walks.begin(); i != lease_walks.end();)
+      if (auto walk = (i++)->second; is_recalled(walk->request, x)) {
         walk->is_recalled = true;
+        continue_walk(walk);
+      }
     return recall_leases(request, f);
   }
   if (auto okay = check_lease_request(x); !okay) {
@@ -72,14 +94,18 @@ void directory_state::lease_tasks(const proto::Request& request,
   }
   auto first = static_cast<std::ptrdiff_t>(next_shard++ % shards.size());
   std::rotate(shards.begin(), shards.begin() + first, shards.end());
-  lease_walks.insert(walk);
+  walk->due.assign(shards.begin(), shards.end());
+  walk->number = ++last_lease_walk;
+  lease_walks.emplace(walk->number, walk);
   if (shards.size() == 1 || x.request_id().empty() || request.is_first())
-    return visit_for_leases(walk);
+    return continue_walk(walk);
+  walk->is_visiting = true;
   recall_leases(request, [this, walk](proto::Reply& reply) {
+    walk->is_visiting = false;
     if (reply.lease_tasks().leases_size() > 0)
       end_walk(walk, reply);
     else
-      visit_for_leases(walk);
+      continue_walk(walk);
   });
 }
 
@@ -135,45 +161,86 @@ void directory_state::recall_leases(const proto::Request& x,
   ask_all(all_shards(), wanted, merge, f);
 }
 
-void directory_state::visit_for_leases(const lease_walk_ptr& x) {
+void directory_state::continue_walk(const lease_walk_ptr& x) {
+  if (x->is_visiting || !lease_walks.contains(x->number))
+    return;
   auto n = x->shards.size();
-  auto left = std::chrono::duration_cast<std::chrono::milliseconds>(
+  auto left = std::chrono::ceil<std::chrono::milliseconds>(
     x->ends - self->clock().now());
-  // A shard that does not wait knows that the client has given up this request
-  // and sent another. Asking the next shard would race with that.
-  auto spent = self->clock().now() - x->visited;
-  auto hurried = x->visits > 0 && spent < x->waits / 2;
-  if (x->is_recalled || (x->visits >= n && (left < least_wait || hurried))) {
+  if (x->is_recalled || (x->visits >= n && (n == 1 || left < least_wait))) {
     proto::Reply nothing;
     nothing.mutable_lease_tasks();
     return end_walk(x, nothing);
   }
-  x->visited = self->clock().now();
-  x->waits = std::max(left, std::chrono::milliseconds{0});
-  if (n > 1)
-    x->waits = x->visits < n ? std::chrono::milliseconds{0}
-                             : std::min(x->waits, visit_time);
-  if (x->visits % n == 0)
-    x->failures = 0;
-  proto::Request request;
-  request.set_by(x->by);
-  *request.mutable_lease_tasks() = x->request;
-  *request.mutable_lease_tasks()->mutable_wait() = to_proto(x->waits);
-  auto shard = x->shards[x->visits++ % n];
-  ask(shard_group(shard), std::move(request), [this, x](proto::Reply& reply) {
-    if (reply.lease_tasks().leases_size() > 0)
-      return end_walk(x, reply);
-    if (!reply.has_error())
-      return visit_for_leases(x);
-    // The request fails only if all shards refuse it.
-    if (++x->failures == x->shards.size())
-      return end_walk(x, reply);
-    visit_for_leases(x);
-  });
+  if (!x->due.empty())
+    return visit_for_leases(x, n == 1 ? left : std::chrono::milliseconds{0});
+  if (!std::exchange(x->has_end_timer, true))
+    self->delayed_send(self, left, atom::tick::value, x->number);
+  for (auto shard : std::exchange(x->visited, {}))
+    watch_for_tasks(x, shard, std::min(left, max_watch_time));
+}
+
+void directory_state::visit_for_leases(const lease_walk_ptr& x,
+                                       std::chrono::milliseconds wait) {
+  auto shard = x->due.front();
+  x->due.pop_front();
+  ++x->visits;
+  x->is_visiting = true;
+  ask(shard_group(shard), x->request_for(wait),
+      [this, x, shard](proto::Reply& reply) {
+        x->is_visiting = false;
+        if (reply.has_error()) {
+          x->failed.insert(shard);
+          revisit_later(*x, shard);
+        } else {
+          x->failed.erase(shard);
+          x->visited.push_back(shard);
+        }
+        // The request fails only if all shards refuse it.
+        if (reply.lease_tasks().leases_size() > 0
+            || x->failed.size() == x->shards.size())
+          return end_walk(x, reply);
+        continue_walk(x);
+      });
+}
+
+void directory_state::watch_for_tasks(const lease_walk_ptr& x, uint32_t shard,
+                                      std::chrono::milliseconds wait) {
+  // An older leader would take a watch for a visit.
+  uint32_t format = 0;
+  read_cluster([&](const table_view& view) { format = get_format(view); });
+  if (format < lasting_changes_format)
+    return revisit_later(*x, shard);
+  auto request = x->request_for(wait);
+  request.set_is_watch(true);
+  ask(shard_group(shard), std::move(request),
+      [this, x, shard](const proto::Reply& reply) {
+        if (reply.has_error())
+          return revisit_later(*x, shard);
+        x->is_recalled |= reply.is_recalled();
+        x->due.push_back(shard);
+        continue_walk(x);
+      });
+}
+
+void directory_state::revisit_later(lease_walk& x, uint32_t shard) {
+  if (x.delayed.empty())
+    self->delayed_send(self, revisit_delay, atom::tick::value, x.number);
+  x.delayed.push_back(shard);
+}
+
+void directory_state::on_walk_timer(uint64_t number) {
+  auto i = lease_walks.find(number);
+  if (i == lease_walks.end())
+    return;
+  auto x = i->second;
+  for (auto shard : std::exchange(x->delayed, {}))
+    x->due.push_back(shard);
+  continue_walk(x);
 }
 
 void directory_state::end_walk(const lease_walk_ptr& x, proto::Reply& reply) {
-  lease_walks.erase(x);
+  lease_walks.erase(x->number);
   x->answer(reply);
 }
 

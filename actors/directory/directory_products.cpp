@@ -70,7 +70,10 @@ void directory_state::bind(const lead_info& to, const proto::BindRequest& x,
   if (x.keep())
     product.set_shard(first_shard(x.product(), known));
   change_cluster(to, std::move(command), f,
-                 [](const proto::Outcome& said, proto::Reply& reply) {
+                 [this](const proto::Outcome& said, proto::Reply& reply) {
+                   if (said.product().product().limits().has_history_ms())
+                     reply.mutable_bind()->set_dedupe_window_ms(
+                       options.dedupe_window.count());
                    copy_product_row(said.product().product(),
                                     *reply.mutable_bind()->mutable_product());
                    return &said.product().error();

@@ -93,6 +93,7 @@ public:
     options.is_manager = config_.node.roles.manager;
     options.stop = start_.stop;
     options.shards = config_.cluster.shards;
+    options.dedupe_window = config_.dedupe.window;
     options.cluster = config_.cluster.name;
     options.parts = tree_.root();
     options.troubles = troubles_;

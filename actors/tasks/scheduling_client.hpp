@@ -96,6 +96,9 @@ struct scheduling_client_state {
     size_t bytes = 0;
     /// Whether it was given extra time to register the client.
     bool registering = false;
+    caf::actor_clock::time_point ends;
+    /// The request, if it waits longer than it asked to; see `has_to_wait`.
+    std::optional<proto::LeaseTasksRequest> extended;
   };
 
   /// News that arrived before the welcome.
@@ -178,7 +181,7 @@ struct scheduling_client_state {
   void recall_kinds();
 
   /// Returns whether the answer needs a commit even if the client does not
-  /// wait: tasks of its kinds are queued, or a kind is not registered.
+  /// wait: suitable tasks are queued, or a kind is not registered.
   bool has_to_wait(const proto::LeaseTasksRequest& x) const;
 
   /// Gives tasks to the requests that wait for them, and returns the rest.

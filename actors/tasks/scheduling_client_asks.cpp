@@ -7,6 +7,8 @@
 #include "actors/tasks/scheduling_client.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/spec/class_labels.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/private_env.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/duration.hpp"
@@ -24,6 +26,9 @@ namespace {
 /// Minimum wait for a request that could get a task at once, even if it asked
 /// not to wait: the lease must become durable first.
 constexpr auto lease_commit_timeout = std::chrono::milliseconds{1'000};
+
+/// How often such a request checks whether other clients have taken the tasks.
+constexpr auto extension_poll_interval = std::chrono::milliseconds{20};
 
 /// Maximum size of an answer, unless a single task is larger. More would hold
 /// up the heartbeats of the connection.
@@ -60,6 +65,18 @@ read_lease(const table_view& view, const attempt_key& key, spec_reader& specs) {
   return x;
 }
 
+/// Returns whether the client that sends *x* may be able to run a class.
+bool suits(const proto::ClassRow& needs, const proto::LeaseTasksRequest& x) {
+  if (std::ranges::count(x.kinds(), needs.kind()) == 0)
+    return false;
+  std::vector<label_rule> rules;
+  for (auto& label : unpack_class_labels(sorted(needs.labels())))
+    if (auto rule = parse_class_rule(label);
+        rule && !label.starts_with(node_label_prefix))
+      rules.push_back(std::move(rule.value()));
+  return labels_match(rules, sorted(x.labels()));
+}
+
 proto::Reply empty_lease_reply() {
   proto::Reply x;
   x.mutable_lease_tasks();
@@ -85,6 +102,12 @@ void scheduling_client_state::on_wait_over(uint64_t number) {
   auto i = asks.find(number);
   if (i == asks.end())
     return;
+  if (auto& x = i->second;
+      x.extended && self->clock().now() < x.ends
+      && (state != phase::connected || has_to_wait(*x.extended))) {
+    self->delayed_send(self, extension_poll_interval, lease_wait_over{number});
+    return;
+  }
   if (state != phase::connected
       && !std::exchange(i->second.registering, true)) {
     self->delayed_send(self, lease_commit_timeout, lease_wait_over{number});
@@ -115,7 +138,9 @@ void scheduling_client_state::lease_tasks(const proto::LeaseTasksRequest& x,
                            "client '" + options.client + "' has 100 leases in "
                              + options.group + "; finish some first"));
   auto wait = lease_wait(x);
-  if (wait < lease_commit_timeout && has_to_wait(x))
+  auto is_extended = wait < lease_commit_timeout && has_to_wait(x);
+  auto asked = wait;
+  if (is_extended)
     wait = lease_commit_timeout;
   if (wait.count() == 0)
     return deliver(promise, empty_lease_reply());
@@ -124,9 +149,14 @@ void scheduling_client_state::lease_tasks(const proto::LeaseTasksRequest& x,
   auto& own = asks[number];
   own.request_id = x.request_id();
   own.limit = lease_limit(x);
+  own.ends = self->clock().now() + wait;
+  if (is_extended)
+    own.extended = x;
   own.promises.push_back(promise);
   own.reply = empty_lease_reply();
-  self->delayed_send(self, wait, lease_wait_over{number});
+  self->delayed_send(
+    self, is_extended ? std::max(asked, extension_poll_interval) : wait,
+    lease_wait_over{number});
   if (state == phase::idle)
     connect();
   else
@@ -175,15 +205,13 @@ bool scheduling_client_state::has_to_wait(
   std::set<uint32_t> classes;
   auto kinds_known = true;
   auto found = false;
-  auto takes = [&](const std::string& kind) {
-    return std::find(x.kinds().begin(), x.kinds().end(), kind)
-           != x.kinds().end();
-  };
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& queue : get_queues(view))
       if (!found && classes.insert(queue.task_class).second)
         if (auto row = get_class(view, queue.task_class))
-          found = takes(row->kind());
+          found = suits(*row, x);
+    // A lease may be on its way here.
+    found = found || get_leases_of(view, node()).size() > book.size();
     // The defaults that this client registered earlier may have been replaced
     // since.
     client_kinds wanted{x};

@@ -141,6 +141,7 @@ void scheduling_client_state::send_batch() {
   x.set_node(node());
   x.set_incarnation(1);
   x.set_number(++reports);
+  x.set_is_idle(book.size() == 0);
   auto ended = book.fill(x);
   // A request is answered when the batch with its lease is acknowledged.
   for (auto& pending : std::exchange(waiting, {}))

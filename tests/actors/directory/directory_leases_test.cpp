@@ -17,6 +17,7 @@ uint32_t number(ec x) {
 /// A CLIENT_DESK that consists of its actor only.
 struct fake_desk {
   std::vector<proto::LeaseTasksRequest> asked;
+  int watches = 0;
   /// Leases that it gives to new requests.
   std::vector<std::string> leases;
   /// Leases that it gives to repeated requests.
@@ -46,6 +47,7 @@ api_actor::behavior_type serve(api_actor::pointer self, desk_ptr x) {
       }
       auto& wanted = request.lease_tasks();
       x->asked.push_back(wanted);
+      x->watches += request.is_watch() ? 1 : 0;
       if (x->refuses)
         return *x->refuses;
       proto::Reply reply;
@@ -128,24 +130,25 @@ CAF_TEST(all shards are asked before anybody waits for one) {
   CAF_CHECK_EQUAL(desks[1]->asked.size(), 1u);
 }
 
-CAF_TEST(shards are waited for in turn until the time is over) {
-  auto said = request<proto::Reply>(front, wish(2'500ms));
-  for (auto i = 0; i < 3; ++i) {
-    auto& waited = *desks[i % 2];
-    CAF_REQUIRE_EQUAL(waited.waiting.size(), 1u);
-    auto wait = i < 2 ? 1'000ms : 500ms;
-    CAF_CHECK(to_milliseconds(waited.asked.back().wait()) == wait);
-    CAF_CHECK(!said->value);
-    pass(wait);
-    need(request<proto::Reply>(waited.handle, proto::Request{}));
+CAF_TEST(all shards are watched and only the one that answers is visited) {
+  auto said = request<proto::Reply>(front, wish(20s));
+  for (auto& x : desks) {
+    CAF_CHECK(x->waiting.size() == 1 && x->watches == 1);
+    x->leases = {"1.1.1.1"};
   }
-  CAF_CHECK(!need(said).has_error());
-  CAF_CHECK_EQUAL(need(said).lease_tasks().leases_size(), 0);
+  need(request<proto::Reply>(desks[1]->handle, proto::Request{}));
+  CAF_CHECK_EQUAL(need(said).lease_tasks().leases_size(), 1);
+  CAF_CHECK(desks[0]->asked.size() == 2 && desks[1]->asked.size() == 3);
 }
 
-CAF_TEST(a shard that does not wait is not asked in a loop) {
-  auto said = request<proto::Reply>(front, wish(20s));
+CAF_TEST(a shard whose task is gone is watched again until the time is over) {
+  auto said = request<proto::Reply>(front, wish(2'500ms));
   need(request<proto::Reply>(desks[0]->handle, proto::Request{}));
+  CAF_CHECK(desks[0]->watches == 2 && desks[1]->watches == 1);
+  pass(2'400ms);
+  CAF_CHECK(!said->value);
+  pass(200ms);
+  CAF_CHECK(!need(said).has_error());
   CAF_CHECK_EQUAL(need(said).lease_tasks().leases_size(), 0);
 }
 
