@@ -7,10 +7,13 @@
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/group_name.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/share/holdings.hpp"
 #include "runtime/share/product_limits.hpp"
+#include "runtime/share/shard_loads.hpp"
 #include "runtime/task/reason_text.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/size_text.hpp"
 
 #include <algorithm>
@@ -48,6 +51,40 @@ bool is_plain(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
          || (c >= '0' && c <= '9')
          || std::string_view{"%+,-./:=@_"}.find(c) != std::string_view::npos;
+}
+
+void add_load_cells(const proto::Shard& x, std::vector<std::string>& out) {
+  constexpr auto max_names = 3;
+  uint64_t running = 0;
+  uint64_t waiting = 0;
+  uint64_t ended = 0;
+  std::string names;
+  for (auto n = 0; auto& y : x.products()) {
+    running += y.running();
+    waiting += y.waiting();
+    ended += y.ended();
+    if (++n <= max_names)
+      names += (n > 1 ? ", " : "") + printable(y.product());
+  }
+  if (auto more = x.products_size() - max_names; more > 0)
+    names += " and " + std::to_string(more) + " more";
+  for (auto n : {running, waiting, ended})
+    out.push_back(shard_of_group(x.group()) ? std::to_string(n) : "-");
+  out.push_back(names.empty() ? "-" : names);
+}
+
+std::string describe_moves(const std::vector<product_move>& xs) {
+  if (xs.empty())
+    return {};
+  std::string out = "\nThe load is uneven. These commands would spread it:\n";
+  for (auto& x : xs)
+    out += "  coppice product bind " + shell_quoted({x.product}) + " "
+           + std::to_string(x.shard) + "\n";
+  return out
+         + "Existing tasks stay where they are, and new tasks cannot depend on "
+           "them.\nSlurm's commands give the new tasks job ids of 18 digits, "
+           "which "
+           "some tools cannot read.\n";
 }
 
 } // namespace
@@ -257,6 +294,10 @@ std::string render_products(const proto::ProductsReply& x) {
     x.products(), [](auto& y) { return y.limits().has_max_waiting(); });
   if (has_queue_caps)
     heading.emplace_back("MAX-WAITING");
+  auto has_histories = std::ranges::any_of(
+    x.products(), [](auto& y) { return y.limits().has_history_ms(); });
+  if (has_histories)
+    heading.emplace_back("HISTORY");
   std::vector<std::vector<std::string>> rows;
   for (auto& y : x.products()) {
     auto n = y.shards_size();
@@ -273,17 +314,28 @@ std::string render_products(const proto::ProductsReply& x) {
       rows.back().push_back(y.limits().has_max_waiting()
                               ? std::to_string(y.limits().max_waiting())
                               : "-");
+    if (const std::chrono::milliseconds time{y.limits().history_ms()};
+        has_histories)
+      rows.back().push_back(time.count() > 0 ? format_duration(time) : "-");
   }
   return render_table(heading, rows);
 }
 
 std::string render_shards(const proto::ShardsReply& x) {
+  std::vector<std::string> heading{"GROUP", "LEADER", "TERM", "ADDRESS"};
+  auto has_loads = std::ranges::any_of(
+    x.shards(), [](auto& y) { return !y.products().empty(); });
+  if (has_loads)
+    heading.insert(heading.end(), {"RUNNING", "WAITING", "ENDED", "PRODUCTS"});
   std::vector<std::vector<std::string>> rows;
-  for (auto& y : x.shards())
+  for (auto& y : x.shards()) {
     rows.push_back({y.group(), y.leader().empty() ? "-" : y.leader(),
                     std::to_string(y.term()),
                     y.address().empty() ? "-" : y.address()});
-  return render_table({"GROUP", "LEADER", "TERM", "ADDRESS"}, rows);
+    if (has_loads)
+      add_load_cells(y, rows.back());
+  }
+  return render_table(heading, rows) + describe_moves(suggest_moves(x));
 }
 
 std::string render_tokens(const proto::TokensReply& x, unix_ms now) {

@@ -7,12 +7,15 @@
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
 #include "planning/format_needs.hpp"
+#include "runtime/group_name.hpp"
 #include "runtime/share/product_limits.hpp"
+#include "runtime/share/shard_loads.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/text/duration.hpp"
 
+#include <algorithm>
 #include <array>
-#include <charconv>
 #include <string_view>
 
 namespace po = boost::program_options;
@@ -50,6 +53,26 @@ result<action> prepare_products(const arguments& args) {
   }};
 }
 
+/// Adds the products and their load. Without all leaders nobody could answer,
+/// and the list of leaders is what the user needs.
+void add_loads(context& ctx, proto::Reply& reply) {
+  auto& shards = *reply.mutable_shards();
+  if (!reply.incomplete().empty()
+      || std::ranges::any_of(shards.shards(),
+                             [](auto& x) { return x.leader().empty(); }))
+    return;
+  proto::Request for_products;
+  for_products.mutable_products();
+  proto::Request for_counts;
+  for_counts.mutable_counts();
+  proto::Reply products;
+  proto::Reply counts;
+  auto code = exit_code::success;
+  if (ctx.ask(for_products, products, code)
+      && ctx.ask(for_counts, counts, code))
+    add_shard_loads(products.products(), counts.counts(), shards);
+}
+
 exit_code show_shards(context& ctx, bool json) {
   proto::Request request;
   request.mutable_shards();
@@ -57,6 +80,7 @@ exit_code show_shards(context& ctx, bool json) {
   auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
+  add_loads(ctx, reply);
   if (json)
     for (auto& x : reply.shards().shards())
       ctx.out << to_json(x) << "\n";
@@ -76,16 +100,13 @@ result<action> prepare_shards(const arguments& args) {
 
 /// Parses "2" or "shard-2".
 result<uint32_t> parse_shard(std::string_view text) {
-  auto digits = text;
-  if (constexpr std::string_view prefix = "shard-"; digits.starts_with(prefix))
-    digits.remove_prefix(prefix.size());
-  uint32_t number = 0;
-  auto end = digits.data() + digits.size();
-  auto [at, bad] = std::from_chars(digits.data(), end, number);
-  if (bad != std::errc{} || at != end)
+  auto number
+    = shard_of_group(text.starts_with("shard-") ? std::string{text}
+                                                : "shard-" + std::string{text});
+  if (!number)
     return usage_error(quote(text)
                        + " is not a shard; 'coppice shards' lists them");
-  return number;
+  return *number;
 }
 
 exit_code bind(context& ctx, const proto::BindRequest& x) {
@@ -146,10 +167,30 @@ constexpr std::array<limit_option, 6> limit_options{{
 void declare_limits(po::options_description& x) {
   for (auto& y : limit_options)
     x.add_options()(y.flag, text_value(y.min_count ? "N" : "SIZE"), y.brief);
+  x.add_options()("history", text_value("TIME"),
+                  "how long to keep the product's successful tasks and their "
+                  "outputs, in place of history.keep, or 'none'");
+}
+
+result<> read_history(const std::string& text, proto::LimitsChange& out) {
+  if (text == "none") {
+    out.mutable_reset()->set_history_ms(0);
+    return ok();
+  }
+  auto time = parse_duration(text, {min_history, max_history});
+  if (!time)
+    return usage_error("--history: " + quote(text)
+                       + " is neither 'none' nor a duration from 1s to 3650d, "
+                         "such as 12h");
+  out.mutable_set()->set_history_ms(time.value().count());
+  return ok();
 }
 
 result<proto::LimitsChange> read_limits(const arguments& args) {
   proto::LimitsChange out;
+  if (args.has("history"))
+    if (auto okay = read_history(args.text("history"), out); !okay)
+      return okay.error();
   for (auto& x : limit_options) {
     if (!args.has(x.flag))
       continue;
@@ -177,6 +218,13 @@ exit_code set_limits(context& ctx, const proto::Request& request) {
   *all.mutable_set() = reply.bind().product().limits();
   all.mutable_set()->set_share(share_of(all.set()));
   ctx.out << request.limits().product() << " has " << describe(all) << "\n";
+  if (request.limits().change().set().has_history_ms())
+    ctx.out
+      << "this includes tasks that have already ended; each is still kept "
+         "for at least dedupe.window ("
+      << format_duration(
+           std::chrono::milliseconds{reply.bind().dedupe_window_ms()})
+      << "), and for its own --keep\n";
   return code;
 }
 
@@ -186,8 +234,9 @@ result<action> prepare_product(const arguments& args) {
     return change.error();
   auto sets = !args.words.empty() && args.words[0] == "set";
   if (sets != (change.value().ByteSizeLong() > 0))
-    return usage_error("'set PRODUCT' must be used with --share, --max-slots, "
-                       "--max-ram, --max-gpus, --max-waiting or --max-files");
+    return usage_error(
+      "'set PRODUCT' must be used with --share, --max-slots, "
+      "--max-ram, --max-gpus, --max-waiting, --max-files or --history");
   if (!sets)
     return prepare_bind(args);
   if (auto okay = expect_words(args, 2, 2, "the product"); !okay)
@@ -219,12 +268,14 @@ const command products_command_info{
 
 const command product_command_info{
   .name = "product",
-  .brief = "set the share and caps of a product, or its shard",
+  .brief = "set the share, caps and history of a product, or its shard",
   .synopsis = "[options] set PRODUCT | bind PRODUCT SHARD",
   .text
   = "'set' changes only the limits that you specify, and does not stop\n"
     "running tasks. 'bind' stores the product's new tasks in another shard;\n"
-    "existing tasks stay in their current shard.\n"
+    "existing tasks stay in their current shard, and new ones cannot depend "
+    "on\n"
+    "them. A shorter --history also removes tasks that have already ended.\n"
     "\n"
     "Example: coppice product set bank --share 2 --max-gpus 4\n"
     "         coppice product bind bank 2\n",
@@ -234,12 +285,14 @@ const command product_command_info{
 
 const command shards_command_info{
   .name = "shards",
-  .brief = "list the shards of the cluster state and their leaders",
+  .brief = "list the shards with their leaders, products and load",
   .synopsis = "[options]",
   .text
   = "Lists the replication groups, as the connected manager sees them. The\n"
     "group \"cluster\" stores the managers and products. Each shard stores\n"
-    "the tasks of some of the products.\n"
+    "the tasks of some of the products. ENDED counts the last 24 hours. If "
+    "the\n"
+    "load is uneven, the command suggests which products to move.\n"
     "\n"
     "Example: coppice shards\n",
   .declare = declare_json,
