@@ -4,13 +4,16 @@
 #include "actors/worker/temporary_folder.hpp"
 
 #include "runtime/os/folder_walk.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/stable_hash.hpp"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstdio>
 #include <cstdlib>
@@ -62,10 +65,17 @@ private:
 
 /// Returns whether *path* is an empty, private folder of the node's user.
 bool is_reusable(const std::filesystem::path& path) {
+  const unique_fd folder{
+    ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
   struct stat x {};
-  std::error_code ignored;
-  return ::lstat(path.c_str(), &x) == 0 && x.st_mode == (S_IFDIR | 0700)
-         && x.st_uid == ::geteuid() && std::filesystem::is_empty(path, ignored);
+  if (!folder || ::fstat(folder.get(), &x) != 0 || x.st_mode != (S_IFDIR | 0700)
+      || x.st_uid != ::geteuid())
+    return false;
+  // `std::filesystem::is_empty` takes eight system calls.
+  constexpr ssize_t size_of_dot_entries = 48;
+  std::array<char, 1'024> entries{};
+  return ::getdents64(folder.get(), entries.data(), entries.size())
+         == size_of_dot_entries;
 }
 
 } // namespace

@@ -143,7 +143,8 @@ variable_map inherited_variables() {
 }
 
 /// @param pipe The launcher's end of the progress pipe.
-variable_map variables_for(const proto::StartCommand& x, int pipe) {
+variable_map variables_for(const proto::StartCommand& x, int pipe,
+                           pid_t launcher) {
   static const auto inherited = inherited_variables();
   auto out = inherited;
   for (auto& name : x.unset())
@@ -157,7 +158,7 @@ variable_map variables_for(const proto::StartCommand& x, int pipe) {
   struct stat file_info {};
   fstat(pipe, &file_info);
   out["COPPICE_PROGRESS_FD"] = std::to_string(progress_descriptor);
-  out["COPPICE_PROGRESS_PIPE"] = "/proc/" + std::to_string(getpid()) + "/fd/"
+  out["COPPICE_PROGRESS_PIPE"] = "/proc/" + std::to_string(launcher) + "/fd/"
                                  + std::to_string(pipe) + ":"
                                  + std::to_string(file_info.st_ino);
   out[launch_id_variable] = std::to_string(x.id());
@@ -200,7 +201,7 @@ std::vector<child_limit> limits_for(const proto::CommandLimits& x,
 
 /// Fills in the program, its arguments and its environment.
 void set_words(const proto::StartCommand& x, launcher_command& out) {
-  auto variables = variables_for(x, out.progress.get());
+  auto variables = variables_for(x, out.progress.get(), out.setup->launcher);
   auto path = variables.find("PATH");
   out.record.set_path(path == variables.end() ? "/bin:/usr/bin" : path->second);
   std::vector<std::string> entries;
@@ -308,6 +309,7 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
     if (!*opened)
       return opened->error();
   out.setup = std::make_unique_for_overwrite<child_setup>();
+  out.setup->launcher = getpid();
   set_words(x, out);
   auto& setup = *out.setup;
   setup.folder = x.working_folder();
@@ -319,7 +321,6 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
   setup.progress = progress.value().get();
   setup.status = status.value().get();
   setup.limits = limits_for(x.limits(), open_files);
-  setup.launcher = getpid();
   if (x.steps_back())
     setup.niceness = getpriority(PRIO_PROCESS, 0) + niceness;
   if (x.has_user())
