@@ -24,7 +24,8 @@ using settings = std::map<std::string, std::string>;
 settings draw_settings() {
   auto one_of
     = [](std::vector<std::string> xs) { return xs[below(xs.size())]; };
-  return {{"lease.duration", one_of({"1500ms", "3s"})},
+  return {{"cluster.shards", one_of({"2", "2", "2", "2", "1", "3", "3", "8"})},
+          {"lease.duration", one_of({"1500ms", "3s"})},
           {"lease.patience", one_of({"0s", "0s", "4s", "30s"})},
           {"net.timeout", one_of({"3s", "8s"})},
           {"raft.trailing_entries", one_of({"8", "1000"})},
@@ -37,6 +38,8 @@ node_config config_of(size_t index, settings all,
   auto name = is_manager
                 ? fmt::format("m{}", index + 1)
                 : fmt::format("w{}", index + 1 - cluster::manager_count);
+  if (!is_manager)
+    all.erase("cluster.shards");
   all.insert({{"node.id", name},
               {"node.roles", is_manager ? "manager" : "worker"},
               {"node.listen", fmt::format("127.0.0.1:{}", index + 1)},
@@ -46,7 +49,6 @@ node_config config_of(size_t index, settings all,
   if (is_manager)
     all.insert(
       {{"cluster.managers", "m1=127.0.0.1:1, m2=127.0.0.1:2, m3=127.0.0.1:3"},
-       {"cluster.shards", "2"},
        {"raft.election_timeout", "800ms"},
        {"raft.heartbeat", "200ms"},
        {"quarantine.backoff", "1s"},
@@ -72,6 +74,7 @@ node_config config_of(size_t index, settings all,
 
 cluster::cluster(std::filesystem::path folder) : folder_(std::move(folder)) {
   auto common = draw_settings();
+  shards = static_cast<uint32_t>(std::stoul(common.at("cluster.shards")));
   for (auto& [key, value] : common)
     record(whole_cluster, fmt::format("{} = {}", key, value));
   for (size_t i = 0; i < manager_count + 2; ++i)

@@ -14,8 +14,8 @@
 
 namespace coppice::sim {
 
-/// Three managers with two shards, two workers, and a client. The seed chooses
-/// their timeouts.
+/// Three managers, two workers, and a client. The seed chooses their
+/// timeouts, and one to eight shards.
 class cluster {
 public:
   static constexpr size_t manager_count = 3;
@@ -51,6 +51,7 @@ public:
     return machines[manager_count + below(machines.size() - manager_count)];
   }
 
+  uint32_t shards = 1;
   network net;
   ledger book;
 

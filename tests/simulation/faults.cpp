@@ -129,7 +129,7 @@ void regenerate(const strike& x) {
 void move_product(const strike& x) {
   proto::Request request;
   request.mutable_bind()->set_product(percent(50) ? "a" : "b");
-  request.mutable_bind()->set_shard(below(2));
+  request.mutable_bind()->set_shard(below(x.all.shards));
   x.all.ask(request);
 }
 
@@ -144,11 +144,19 @@ void cap_queue(const strike& x) {
   x.all.insist(request);
 }
 
+void set_history(const strike& x) {
+  proto::Request request;
+  request.mutable_limits()->set_product("b");
+  request.mutable_limits()->mutable_change()->mutable_set()->set_history_ms(
+    to_ms(between(1s, 1h)));
+  x.all.ask(request);
+}
+
 void transfer_lead(const strike& x) {
   proto::Request request;
   request.mutable_manager()->set_transfer(x.victim.name());
   request.mutable_manager()->set_of_group(
-    percent(30) ? "cluster" : fmt::format("shard-{}", below(2)));
+    percent(30) ? "cluster" : fmt::format("shard-{}", below(x.all.shards)));
   x.all.ask(request);
 }
 
@@ -223,6 +231,7 @@ constexpr fault faults[] = {
   {"all managers crash", victims::managers, crash_managers},
   {"product moves", victims::managers, move_product},
   {"queue is capped", victims::managers, cap_queue},
+  {"history is set", victims::managers, set_history},
   {"worker crashes", victims::workers, crash},
   {"worker crashes twice", victims::workers, crash_twice},
   {"worker shuts down", victims::workers, shut_down},

@@ -13,6 +13,7 @@
 #include <sys/socket.h>
 
 #include <array>
+#include <cerrno>
 #include <csignal>
 
 namespace coppice::sim {
@@ -65,10 +66,10 @@ void launcher::emit(T* (event::*field)(), const T& value) {
   event x;
   *(x.*field)() = value;
   std::string frame;
-  auto is_sent
-    = append_frame(frame, x)
-      && ::send(socket_, frame.data(), frame.size(), 0) == std::ssize(frame);
-  COPPICE_ASSERT(is_sent);
+  auto fits = static_cast<bool>(append_frame(frame, x));
+  auto sent = ::send(socket_, frame.data(), frame.size(), MSG_NOSIGNAL);
+  // A killed LAUNCHER_LINK closes its end just before the process ends.
+  COPPICE_ASSERT(fits && (sent == std::ssize(frame) || errno == EPIPE));
 }
 
 // -- requests -----------------------------------------------------------------

@@ -3,6 +3,7 @@
 
 #include "tests/simulation/replica_rules.hpp"
 
+#include "runtime/group_name.hpp"
 #include "runtime/stable_hash.hpp"
 #include "storage/tables/table_view.hpp"
 #include "storage/tables/tables.hpp"
@@ -50,7 +51,10 @@ void check_tables(const std::string& group, const table_view& view,
 void check_replicas(const node_config& node) {
   // Copies, because the node may start again while this fiber waits for a sync.
   std::map<std::string, fs::path> copies;
-  for (const std::string group : {"cluster", "shard-0", "shard-1"})
+  std::vector<std::string> groups{"cluster"};
+  for (uint32_t i = 0; i < node.cluster.shards; ++i)
+    groups.push_back(shard_group(i));
+  for (auto& group : groups)
     if (auto from = node.data.dir / "groups" / group / "tables";
         fs::exists(from))
       fs::copy(from, copies[group] = node.data.dir.parent_path()
