@@ -40,7 +40,7 @@ add_library(coppice_bench_support STATIC
   support/bench_cluster.cpp support/chains.cpp support/http_load.cpp
   support/leader_kills.cpp support/node_crowd.cpp
   support/paced_load.cpp support/systemd_unit.cpp support/usage.cpp
-  support/web_servers.cpp support/workload.cpp)
+  support/web_servers.cpp support/worker_crowd.cpp support/workload.cpp)
 target_link_libraries(coppice_bench_support PUBLIC coppice_process_support)
 coppice_use_headers(coppice_bench_support)
 
@@ -52,7 +52,7 @@ function(coppice_add_bench name)
 endfunction()
 
 foreach(name task_throughput waiting_tasks distributed_jobs flows triggers failover
-    detection node_list_scale forwarder regeneration)
+    detection node_list_scale worker_scale forwarder regeneration)
   coppice_add_bench(${name})
 endforeach()
 target_compile_definitions(regeneration PRIVATE
@@ -72,6 +72,7 @@ coppice_add_test(bench.triggers COMMAND triggers 100 --rest 0)
 coppice_add_test(bench.failover COMMAND failover 1)
 coppice_add_test(bench.detection COMMAND detection 1 --limits 1s)
 coppice_add_test(bench.node_list_scale COMMAND node_list_scale 20 --events 1 --rest 1)
+coppice_add_test(bench.worker_scale COMMAND worker_scale 8 --shards 4 --rest 1)
 # Without other servers, which only the full run needs.
 coppice_add_test(bench.forwarder COMMAND forwarder 1 --connections 4 --span 50ms --proxies no)
 coppice_add_test(bench.regeneration

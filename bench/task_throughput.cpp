@@ -13,7 +13,7 @@
 //   task_throughput [TASKS] [--shapes 1,3,3x2] [--rounds N] [--folder DIR]
 //
 // A shape is the number of managers, and the number of shards if not 1. With a
-// "t" behind it, all connections have TLS.
+// "t" behind it, all connections have TLS. "1=PROGRAM" runs another build.
 
 #include "bench/support/bench_cluster.hpp"
 #include "bench/support/options.hpp"
@@ -49,8 +49,12 @@ struct figures {
 std::vector<figures> parse_shapes(const std::string& text) {
   std::vector<figures> out;
   std::istringstream in{text};
-  for (std::string word; std::getline(in, word, ',');)
-    out.push_back({parse_shape(word), {}, {}, {}, {}});
+  for (std::string word; std::getline(in, word, ',');) {
+    auto end = word.find('=');
+    out.push_back({parse_shape(word.substr(0, end)), {}, {}, {}, {}});
+    if (end != std::string::npos)
+      out.back().what.binary = word.substr(end + 1);
+  }
   if (out.empty())
     throw std::runtime_error{"no shapes"};
   return out;

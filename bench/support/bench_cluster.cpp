@@ -37,7 +37,14 @@ std::vector<std::string> manager_names(const shape& x) {
   return names;
 }
 
-/// Returns a product for each shard.
+proto::TaskSpec first_task(const std::string& product) {
+  auto x = noop();
+  x.set_product(product);
+  return x;
+}
+
+} // namespace
+
 std::vector<std::string> spread_products(uint32_t shards) {
   std::vector<std::string> out;
   for (auto n = 0; out.size() < shards; ++n) {
@@ -48,20 +55,15 @@ std::vector<std::string> spread_products(uint32_t shards) {
   return out;
 }
 
-proto::TaskSpec first_task(const std::string& product) {
-  auto x = noop();
-  x.set_product(product);
-  return x;
-}
-
-} // namespace
-
 shape parse_shape(const std::string& x) {
-  for (auto& known : {shape{1, 1}, shape{1, 2}, shape{3, 1}, shape{3, 2},
-                      shape{1, 1, true}, shape{3, 1, true}})
-    if (to_string(known) == x)
-      return known;
-  throw std::runtime_error{"'" + x + "' is none of 1, 1x2, 3, 3x2, 1t and 3t"};
+  for (const size_t managers : {1, 3}) {
+    if (shape secure{managers, 1, true}; to_string(secure) == x)
+      return secure;
+    for (uint32_t shards = 1; shards <= 64; ++shards)
+      if (shape plain{managers, shards}; to_string(plain) == x)
+        return plain;
+  }
+  throw std::runtime_error{"'" + x + "' is no shape such as 1, 3x2 or 3t"};
 }
 
 std::string to_string(const shape& x) {

@@ -22,6 +22,9 @@ struct shape {
   std::string binary = COPPICE_BINARY;
 };
 
+/// Returns a product for each shard.
+std::vector<std::string> spread_products(uint32_t shards);
+
 /// Parses "1", "3", or "3x2": managers, and shards if there are several. "1t"
 /// and "3t" have TLS, also for the client.
 /// @throws std::runtime_error for anything else.

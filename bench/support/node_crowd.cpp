@@ -55,7 +55,7 @@ struct member_state {
     x.set_protocol(protocol_version);
     x.set_card(card);
     self
-      ->request(all->manager, caf::duration{60s}, std::move(x),
+      ->request(all->manager(), caf::duration{60s}, std::move(x),
                 caf::actor_cast<state_monitor_actor>(self))
       .then(
         [this](const proto::RegistrationReply& reply,
@@ -227,14 +227,16 @@ crowd::~crowd() {
   for (auto& x : members_)
     caf::anon_send_exit(x, caf::exit_reason::kill);
   members_.clear();
-  manager = nullptr;
+  const std::lock_guard guard{mutex_};
+  manager_ = nullptr;
 }
 
 void crowd::connect(const std::string& host, uint16_t port) {
   auto found = sys_.middleman().remote_actor<directory_actor>(host, port);
   if (!found)
     throw std::runtime_error{"no manager: " + sys_.render(found.error())};
-  manager = *found;
+  const std::lock_guard guard{mutex_};
+  manager_ = *found;
   done_.registered = 0;
 }
 
@@ -326,6 +328,11 @@ void crowd::on_part(size_t fleet, const proto::NodeChangesPart& x) {
       told_ms_.push_back(
         std::chrono::duration<double, std::milli>(now - awaited_since_)
           .count());
+}
+
+directory_actor crowd::manager() {
+  const std::lock_guard guard{mutex_};
+  return manager_;
 }
 
 list_version crowd::version(size_t fleet) {

@@ -131,7 +131,13 @@ public:
 
   list_version version(size_t fleet);
 
-  directory_actor manager;
+  directory_actor manager();
+
+  caf::actor_system& system() {
+    return sys_;
+  }
+
+  static std::string name_of(size_t number);
 
   doorman door;
 
@@ -140,13 +146,12 @@ public:
 private:
   void await_registered(size_t n) const;
 
-  static std::string name_of(size_t number);
-
   caf::actor_system_config config_;
   caf::actor_system sys_;
   std::vector<member_actor> members_;
 
   std::mutex mutex_;
+  directory_actor manager_;
   size_t fleets_;
   std::vector<list_version> versions_;
   std::string awaited_;
