@@ -106,6 +106,7 @@ struct fixture : stored_data {
   void check_format_28() {
     start();
     check_tasks(formats / "28/tasks.json", 7);
+    CAF_CHECK(says({"products"}, "90d"));
     CAF_CHECK(says({"task", "child"}, "1.1.6"));
     CAF_CHECK(says({"task", "culprit"}, "has crashed a node"));
     CAF_CHECK(
@@ -134,7 +135,7 @@ constexpr int64_t format_26_at = 1'798'731'721;
 
 constexpr int64_t format_27_at = 1'798'832'531;
 
-constexpr int64_t format_28_at = 1'798'957'938;
+constexpr int64_t format_28_at = 1'798'957'945;
 
 } // namespace
 
