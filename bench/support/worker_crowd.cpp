@@ -46,7 +46,7 @@ struct session_state {
     f();
     for (size_t i = 0; i < step.actions.size(); ++i) {
       auto action = std::move(step.actions[i]);
-      std::visit([this](auto& x) { perform(x); }, action);
+      std::visit([this](auto& x) { this->perform(x); }, action);
     }
     step.actions.clear();
     if (is_dozing && !session->is_quiet())
