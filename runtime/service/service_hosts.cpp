@@ -5,10 +5,12 @@
 
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/service/service_faults.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/share/holdings.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/task/code_fault.hpp"
 
 #include <algorithm>
 
@@ -68,7 +70,15 @@ bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
   known.room = x.has_room() ? std::optional{from_room(x.room())} : std::nullopt;
   known.is_stopping = x.is_stopping();
   known.reports.assign(x.reports().begin(), x.reports().end());
-  known.faults.assign(x.faults().begin(), x.faults().end());
+  // A regenerated node has forgotten its faults, but a gateway may still be
+  // repeating the request that has caused one.
+  std::erase_if(known.faults, [&](auto& y) {
+    return y.call() <= snapshot_call
+           || std::ranges::count(x.faults(), y.call(), &proto::CodeFault::call)
+                > 0;
+  });
+  for (auto& y : x.faults())
+    append_fault(known.faults, y);
   return !same;
 }
 

@@ -66,6 +66,19 @@ CAF_TEST(a successor starts only once the fatal request is known) {
   CAF_CHECK(planner->hosts.faults(now).at(0).call() == 77);
 }
 
+CAF_TEST(a fatal request stays known when its node is regenerated) {
+  start();
+  faults["a"] = {fault_of({{"bank", 0}, 1}, snapshot_call, "crashed"),
+                 fault_of({{"bank", 0}, 1}, 77, "hangs")};
+  pass(3s);
+  CAF_CHECK(planner->hosts.faults(now).size() == 2);
+  faults.clear();
+  enter("a", 2);
+  pass(3s);
+  auto known = planner->hosts.faults(now);
+  CAF_CHECK(known.size() == 1 && known.at(0).call() == 77);
+}
+
 CAF_TEST(a crashed node that stays away is not awaited for long) {
   start();
   crash(77);
