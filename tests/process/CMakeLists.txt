@@ -97,7 +97,7 @@ foreach(name visitor secrets resources sharing people fleet daemons inputs regis
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
 coppice_add_test(process.user_code_trial NEEDS faulty-node
-  COMMAND trials/user_code_trial.py ${coppice} $<TARGET_FILE:faulty-node>)
+  COMMAND trials/user_code_trial.py $<TARGET_FILE:faulty-node>)
 coppice_add_test(process.networks_pairs_trial COMMAND trials/networks_trial.py ${coppice} pairs)
 coppice_add_test(process.networks_bulk_trial COMMAND trials/networks_trial.py ${coppice} bulk)
 foreach(part secure renewals switch)

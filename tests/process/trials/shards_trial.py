@@ -21,6 +21,9 @@ class Site(SecureCluster):
     def submit(self, product, *options, count=1, kind="noop"):
         return self.ask("submit", *options, "-", text=(json.dumps({"kind": kind, "product": product}) + "\n") * count)
 
+    def listing(self, *words):
+        return [json.loads(line) for line in self.ask(*words, "--json").splitlines()]
+
     def lease(self, token, wait):
         request = urllib.request.Request(
             self.url + "/v1/leases", json.dumps({"client": "c", "kinds": ["words"], "wait": wait}).encode(),
@@ -39,7 +42,7 @@ def product_has_own_history(binary, folder, port):
         x.run("watch", failed, kept, other)
         removed = x.ask("run", "--product", "busy", "--", "true").strip()
         eventually(lambda: removed not in x.ask("tasks", "--all"), "the success is removed")
-        assert {row["id"] for row in x.rows("tasks", "--all")} == {failed, kept, other}
+        assert {row["id"] for row in x.listing("tasks", "--all")} == {failed, kept, other}
 
 
 def uneven_load_gets_advice(binary, folder, port):
@@ -48,7 +51,7 @@ def uneven_load_gets_advice(binary, folder, port):
         for product in "one", "two":
             x.ask("product", "bind", product, "3")
             x.submit(product, "-q", "--wait", count=1200)
-        shard = next(row for row in x.rows("shards") if row["group"] == "shard-3")
+        shard = next(row for row in x.listing("shards") if row["group"] == "shard-3")
         assert [(y["product"], y["ended"]) for y in shard["products"]] == [("one", "1200"), ("two", "1200")], shard
         advice = [line.split()[1:] for line in x.ask("shards").splitlines() if line.startswith("  coppice ")]
         assert advice == [["product", "bind", "one", "0"]], advice
