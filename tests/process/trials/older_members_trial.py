@@ -69,6 +69,9 @@ def main():
     if subprocess.run([sys.argv[2], "tls", "--help"], capture_output=True, check=False).returncode != 0:
         print("The older version has no TLS, so it cannot be part of a cluster with members.")
         return 0
+    if subprocess.run([sys.argv[2], "member", "--help"], capture_output=True, check=False).returncode == 0:
+        print("The older version has members itself, so these checks do not apply.")
+        return 0
     with tempfile.TemporaryDirectory(prefix="coppice-members-") as name:
         folder = pathlib.Path(name)
         folder.chmod(0o755)
