@@ -66,7 +66,7 @@ public:
       workers_.add(i, slots, label_for(i));
       // Machines do not all boot in the same instant.
       await("the workers do not connect", [&] {
-        return workers_.done().connected + 50 * options_.shards
+        return workers_.done().connected + size_t{50} * options_.shards
                >= workers_.sessions();
       });
     }

@@ -237,9 +237,8 @@ state_keeper_actor service_host_state::spawn_keeper(const instance_start& x) {
   how.path = x.spec.state_path();
   how.cluster = options.cluster;
   how.patience = request_timeout_of(x.spec);
-  return options.threads
-           ? self->spawn<caf::detached>(state_keeper, std::move(how))
-           : self->spawn(state_keeper, std::move(how));
+  return options.threads ? self->spawn<caf::detached>(state_keeper, how)
+                         : self->spawn(state_keeper, how);
 }
 
 instance_actor service_host_state::spawn(instance_start x,

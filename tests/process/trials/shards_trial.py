@@ -14,8 +14,9 @@ from secure_cluster import SecureCluster
 
 class Site(SecureCluster):
     def __init__(self, binary, folder, port):
-        super().__init__(binary, folder, port, "a", node_roles="manager,worker,gateway", worker_slots=64, cluster_shards=4,
-                         http_listen=f"127.0.0.1:{port + 80}", http_dashboard="none", http_plain="yes", dedupe_window="1s")
+        super().__init__(binary, folder, port, "a", node_roles="manager,worker,gateway", worker_slots=64,
+                         http_listen=f"127.0.0.1:{port + 80}", http_dashboard="none", http_plain="yes",
+                         cluster_shards=4, dedupe_window="1s")
         self.url = f"http://127.0.0.1:{port + 80}"
 
     def submit(self, product, *options, count=1, kind="noop"):
