@@ -41,6 +41,7 @@ int rank(proto::Reason why) {
     case proto::NODE_DRAINED:
     case proto::TASK_REGENERATED:
     case proto::PREEMPTED:
+    case proto::RANK_STOPPED:
       return 2;
     case proto::TOTAL_TIMEOUT:
       return 3;
@@ -90,6 +91,9 @@ finish_item stopped(proto::Reason why, const clocks& limits) {
     case proto::PREEMPTED:
       return with_reason(failed("preempted", "another task needs its room"),
                          why);
+    case proto::RANK_STOPPED:
+      return with_reason(
+        failed("rank_stopped", "it was stopped with another rank"), why);
     default:
       return with_reason(failed("node_stopping", "the node was stopped"), why);
   }

@@ -26,6 +26,8 @@ std::string_view cause_of_loss(const proto::Attempt& x) {
       return "preempted";
     case proto::TASK_REGENERATED:
       return "regenerated";
+    case proto::RANK_STOPPED:
+      return "rank_stopped";
     case proto::RESTORED:
       return "restored";
     case proto::STALLED:

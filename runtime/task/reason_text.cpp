@@ -69,6 +69,8 @@ const char* describe(proto::Reason x) noexcept {
       return "it waits for other tasks";
     case proto::ATTEMPT_TIMEOUT:
       return "the attempt ran for too long";
+    case proto::RANK_STOPPED:
+      return "it was stopped with another rank";
     case proto::RESTORED:
       return "the cluster was restored from a backup";
     default:

@@ -34,6 +34,10 @@ struct resources {
     return x += y;
   }
 
+  friend resources operator*(const resources& x, uint32_t n) {
+    return {x.slots * n, x.ram_mib * n, x.gpus * n};
+  }
+
   /// Returns these resources minus *x*, with each amount clamped at zero.
   resources less(const resources& x) const {
     return {slots - std::min(slots, x.slots),

@@ -36,7 +36,7 @@ inline constexpr uint32_t min_futile_restarts = 3;
 inline bool is_move(proto::Reason why) {
   return why == proto::NODE_STOPPED || why == proto::NODE_DRAINED
          || why == proto::TASK_REGENERATED || why == proto::PREEMPTED
-         || why == proto::OPTIONS_CHANGED;
+         || why == proto::OPTIONS_CHANGED || why == proto::RANK_STOPPED;
 }
 
 /// When a failed attempt is followed by another one: a `proto::RetryPolicy`

@@ -26,6 +26,8 @@ std::string pool_key(uint32_t product, std::string_view name) {
 } // namespace
 
 id_range parts_of(const task_id& id, const proto::TaskRow& row) {
+  if (row.has_gang() && !row.has_job())
+    return {{id.product, id.binding, row.gang().first()}, row.gang().rows()};
   auto& job = row.job();
   auto first = job.first() == 0 ? id.sequence + 1 : job.first();
   return {{id.product, id.binding, first}, job.pieces()};

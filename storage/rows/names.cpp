@@ -54,6 +54,10 @@ std::string canonical(const proto::ClassRow& x) {
     append_big_endian(out, x.ram_mib());
     append_big_endian(out, x.gpus());
   }
+  if (x.nodes() > 0) {
+    append_big_endian(out, ~uint32_t{1});
+    append_big_endian(out, x.nodes());
+  }
   return out;
 }
 

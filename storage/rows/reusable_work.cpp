@@ -24,7 +24,7 @@ uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
 bool is_usable_offer(const table_view& view, const proto::TaskRow& row,
                      const proto::WorkOffer& offer, std::string_view node) {
   auto id = to_attempt_key(offer.id(), offer.attempt()).task;
-  if (row.state() != proto::WAITING || row.has_job()
+  if (row.state() != proto::WAITING || row.has_job() || is_in_gang(row)
       || row.due_ms() == never_due_ms
       || (offer.has_command() && offer.attempt() <= row.outdated_until())
       || offer.attempt() < first_reusable_attempt(view, id, row))

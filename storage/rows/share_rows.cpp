@@ -47,6 +47,11 @@ resources size_of_class(const table_view& view, uint32_t task_class) {
   return {std::max(row.weight(), 1u), row.ram_mib(), row.gpus()};
 }
 
+resources charge_of_class(const table_view& view, uint32_t task_class) {
+  auto row = get_class(view, task_class).value_or(proto::ClassRow{});
+  return size_of_class(view, task_class) * std::max(row.nodes(), 1u);
+}
+
 limits_by_product get_product_limits(const table_view& view) {
   limits_by_product out;
   auto services = get_services(view);

@@ -24,6 +24,9 @@ using lease_changes = std::map<std::pair<uint32_t, uint32_t>, int32_t>;
 /// Returns the resources that one task of a class books.
 resources size_of_class(const table_view& view, uint32_t task_class);
 
+/// Does the same for all ranks of a gang together.
+resources charge_of_class(const table_view& view, uint32_t task_class);
+
 /// Returns the limits for each product's tasks, after subtracting what its
 /// services book.
 /// @pre *view* is of the cluster group.

@@ -41,9 +41,11 @@ std::optional<proto::TaskSpec> spec_reader::read(const table_view& view,
                                                  const task_id& id) {
   if (auto spec = read_submitted(view, id))
     return spec;
-  auto piece = find_piece(view, id);
-  return piece.job ? std::optional{piece.job->piece(piece.number)}
-                   : std::nullopt;
+  if (auto piece = find_piece(view, id); piece.job)
+    return piece.job->piece(piece.number);
+  auto row = get_task(view, id);
+  return row && row->rank() > 0 ? read_submitted(view, gang_of(id, *row))
+                                : std::nullopt;
 }
 
 const proto::TaskSpec*
@@ -71,6 +73,7 @@ spec_reader::describe_assignment(const table_view& view, const attempt_key& key,
     = encoded ? spec_pattern{assigned_, out.spec()} : spec_pattern{};
   if (assigned_.exec().resources().ram_bytes() > 0)
     out.set_may_regenerate(!lease.is_left_alone()
+                           && assigned_.exec().nodes() == 0
                            && assigned_.retry().attempts() != 1
                            && assigned_.retry().retry_on() != proto::RETRY_NEVER
                            && get_format(view) >= resume_format);
@@ -116,7 +119,8 @@ spec_reader::found_piece spec_reader::find_piece(const table_view& view,
 
 proto::TaskSpec read_rules(const table_view& view, const task_id& id,
                            const proto::TaskRow& row) {
-  auto job = is_piece(row) && !row.has_own_spec() ? job_of(id, row) : id;
+  auto job
+    = is_piece(row) && !row.has_own_spec() ? job_of(id, row) : gang_of(id, row);
   auto encoded = get_spec(view, job);
   if (!encoded)
     return {};

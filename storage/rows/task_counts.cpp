@@ -210,7 +210,7 @@ void count_queue(const table_view& view, const queue_name& name,
   }
   out.set_waiting(out.waiting() + n);
   if (auto row = get_class(view, name.task_class))
-    needs.add(*row, n);
+    needs.add(*row, n * std::max(row->nodes(), 1u));
   out.set_more_wait(out.more_wait() || queued.size() > max_counted_tasks);
 }
 

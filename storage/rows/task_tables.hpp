@@ -220,7 +220,17 @@ inline task_id job_of(const task_id& id, const proto::TaskRow& row) {
 
 /// Returns whether a task is a piece of a distributed job.
 inline bool is_piece(const proto::TaskRow& x) {
-  return x.parent() != 0 && !x.in_run();
+  return x.parent() != 0 && !x.in_run() && x.rank() == 0;
+}
+
+/// Returns whether a task is a gang, and so its own rank 0, or another rank.
+inline bool is_in_gang(const proto::TaskRow& x) {
+  return x.gang().nodes() > 0 || x.rank() > 0;
+}
+
+/// Returns the id of the gang of a rank; otherwise *id*.
+inline task_id gang_of(const task_id& id, const proto::TaskRow& row) {
+  return row.rank() > 0 ? job_of(id, row) : id;
 }
 
 /// Consecutive ids.

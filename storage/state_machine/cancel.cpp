@@ -6,6 +6,7 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/message_text.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/run_progress.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -33,6 +34,8 @@ void mark(context ctx, const task_id& id, proto::TaskRow& row,
   if (auto node = get_node(ctx.view, row.node()))
     out.set_node(node->name());
   out.set_attempt(row.attempt());
+  if (is_in_gang(row))
+    add_leases_to_stop(id, row, out);
   out.set_state(row.state());
 }
 
@@ -42,6 +45,8 @@ void cancel(context ctx, const task_id& id, bool now, proto::Reason why,
   auto row = load_task(ctx, id);
   if (!row)
     return set_unknown(*out.mutable_error(), id);
+  if (auto refusal = why_not_for_rank(id, *row))
+    return set_error(*out.mutable_error(), refusal->code, refusal->message);
   if (row->state() == proto::LEASED && row->has_job()) {
     store_task(ctx, id, *row);
     if (row->job().flow()) {
@@ -164,6 +169,8 @@ void renew(context ctx, const proto::RetryCommand& command,
 std::optional<error> why_not_held(const task_id& id,
                                   const proto::TaskRow& row) {
   auto name = "task " + to_string(id);
+  if (auto why = why_not_for_rank(id, row))
+    return why;
   if (has_ended(row.state()))
     return error{ec::conflict, name + " " + state_verb(row.state())
                                  + " already " + state_name(row.state())};
@@ -239,6 +246,8 @@ std::optional<error> why_not_retried(context ctx, const task_id& id,
                                      bool is_fresh) {
   auto name = "task " + to_string(id);
   auto row = load_task(ctx, id);
+  if (auto why = row ? why_not_for_rank(id, *row) : std::nullopt)
+    return why;
   if (is_fresh && row && row->has_job())
     return error{ec::invalid_argument,
                  name + " has no checkpoint of its own; use --fresh with its "

@@ -4,6 +4,7 @@
 #include "runtime/files/file_object.hpp"
 #include "storage/rows/failure_copies.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -161,7 +162,7 @@ void settle_image(context ctx, const task_id& id,
                   proto::StoreFilesReply& out) {
   auto task = load_task(ctx, id);
   change_task_files(
-    ctx.view, task && is_piece(*task) ? job_of(id, *task) : id, [&](auto& row) {
+    ctx.view, task && !task->in_run() ? job_of(id, *task) : id, [&](auto& row) {
       if (row.image() != command.image() && !command.digest().empty()) {
         row.set_image(command.image());
         row.set_digest(command.digest());
@@ -173,8 +174,7 @@ void settle_image(context ctx, const task_id& id,
 
 bool is_current(context ctx, const task_id& id, uint32_t attempt) {
   auto row = load_task(ctx, id);
-  return row && row->state() == proto::LEASED && !row->has_job()
-         && row->attempt() == attempt;
+  return row && holds_lease(*row) && row->attempt() == attempt;
 }
 
 } // namespace

@@ -84,6 +84,8 @@ void apply_lease(context ctx, const proto::LeaseCommand& command,
 void apply_finish(context ctx, const proto::FinishCommand& command,
                   proto::FinishOutcome& outcome);
 
+void apply_launch_gang(context ctx, const proto::LaunchGangCommand& command);
+
 void apply_cancel(context ctx, const proto::CancelCommand& command,
                   proto::CancelOutcome& outcome);
 
@@ -252,6 +254,29 @@ void add_late_pieces(context ctx, const proto::Command& command);
 /// Takes the next step of a job whose pieces run.
 void continue_job(context ctx, const task_id& id, proto::TaskRow& row);
 
+// -- gangs: gangs.cpp ---------------------------------------------------------
+
+/// Returns whether *item* names a different, registered node for each rank.
+bool has_nodes_for_ranks(context ctx, const proto::TaskRow& row,
+                         const proto::LeaseCommand::Item& item);
+
+/// Leases the other ranks of a gang whose rank 0 has just been leased.
+void lease_ranks(context ctx, const task_id& id, proto::TaskRow& row,
+                 const proto::LeaseCommand::Item& item);
+
+/// Records the end of a rank whose lease has been removed. The last one ends
+/// the attempt of its gang.
+void end_rank(context ctx, const task_id& id, proto::TaskRow& row,
+              const proto::FinishCommand::Item& item,
+              std::string_view node_name, proto::FinishOutcome::Item& out);
+
+/// Adds the leases that must be stopped to cancel a task that is not split.
+void add_leases_to_stop(const task_id& id, const proto::TaskRow& row,
+                        proto::CancelOutcome::Item& out);
+
+/// Gives a row the number of nodes of its class.
+void set_nodes(proto::TaskRow& row, uint32_t nodes);
+
 // -- runs of flows: runs.cpp, run_queue.cpp and run_rounds.cpp ----------------
 
 /// Records that a run has something to decide.
@@ -375,6 +400,18 @@ void start_attempt(context ctx, const task_id& id, proto::TaskRow& row,
 void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item,
                  std::string_view node_name, proto::FinishOutcome::Item& out);
+
+/// Does the same for a task whose leases have all been removed.
+void conclude_attempt(context ctx, const task_id& id, proto::TaskRow& row,
+                      const proto::FinishCommand::Item& item,
+                      std::string_view node_name,
+                      proto::FinishOutcome::Item& out);
+
+/// Stores how the current attempt has ended, and decides nothing.
+proto::Attempt record_attempt(context ctx, const task_id& id,
+                              const proto::TaskRow& row,
+                              const proto::FinishCommand::Item& item,
+                              std::string_view node_name);
 
 /// Records the time of a change to a task.
 void touch(context ctx, proto::TaskRow& row);

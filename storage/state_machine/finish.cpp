@@ -7,6 +7,7 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/failure_copies.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_warnings.hpp"
@@ -362,7 +363,8 @@ void refuse(context ctx, const task_id& id,
     out.set_state(row->state());
     out.set_reason(row->reason());
     out.set_due_ms(row->due_ms());
-    if (row->state() != proto::LEASED && row->attempt() == item.attempt()) {
+    if ((row->state() != proto::LEASED || row->gang().has_own_end())
+        && row->attempt() == item.attempt()) {
       // A result that arrives after somebody else has ended the attempt is not
       // a repetition: it was not accepted, and its sender must know.
       auto ended = get_attempt(ctx.view, id, item.attempt());
@@ -370,6 +372,10 @@ void refuse(context ctx, const task_id& id,
         ended->set_reason(item.reason() == proto::ATTEMPT_TIMEOUT
                             ? item.reason()
                             : proto::PREEMPTED);
+      // The record of a gang has the end of the rank that decided.
+      if (ended && ended->deciding_rank() > 0
+          && item.reporter() == ended->node())
+        return out.set_repeated(true);
       if (ended && ended->outcome() == outcome_of(item)
           && ended->reason() == reason_of(item)
           && (item.reporter().empty() || item.reporter() == ended->node()))
@@ -415,8 +421,7 @@ void finish(context ctx, node_memo& nodes, const finish_item& item,
   if (row && row->state() == proto::WAITING && item.may_be_late()
       && accept_late_success(ctx, *row, item, out))
     return;
-  if (!row || row->state() != proto::LEASED || row->attempt() != item.attempt()
-      || row->has_job())
+  if (!row || !holds_lease(*row) || row->attempt() != item.attempt())
     return refuse(ctx, id, row, item, out);
   if (item.reporter().empty()) {
     auto node = get_node(ctx.view, row->node());
@@ -434,12 +439,35 @@ void finish(context ctx, node_memo& nodes, const finish_item& item,
 void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item,
                  std::string_view node_name, proto::FinishOutcome::Item& out) {
+  erase_live(ctx.view, {row.node(), id, row.attempt()});
+  account_for_end(ctx, id, row, item);
+  if (is_in_gang(row))
+    end_rank(ctx, id, row, item, node_name, out);
+  else
+    conclude_attempt(ctx, id, row, item, node_name, out);
+}
+
+proto::Attempt record_attempt(context ctx, const task_id& id,
+                              const proto::TaskRow& row,
+                              const proto::FinishCommand::Item& item,
+                              std::string_view node_name) {
+  auto out = to_attempt(ctx, row, item, node_name);
+  out.set_cpu_ms(item.cpu_ms());
+  add_evidence(ctx, id, row, item, out);
+  put_attempt(ctx.view, id, out);
+  return out;
+}
+
+void conclude_attempt(context ctx, const task_id& id, proto::TaskRow& row,
+                      const proto::FinishCommand::Item& item,
+                      std::string_view node_name,
+                      proto::FinishOutcome::Item& out) {
   if (row.must_restart()) {
     row.clear_must_restart();
     if (item.reason() == proto::PREEMPTED
         || (item.reason() == proto::ATTEMPT_TIMEOUT
             && get_format(ctx.view) >= dependencies_format))
-      return end_attempt(ctx, id, row, as_restart(item), node_name, out);
+      return conclude_attempt(ctx, id, row, as_restart(item), node_name, out);
   }
   auto attempt = to_attempt(ctx, row, item, node_name);
   if (item.peak_memory_bytes() > 0
@@ -448,9 +476,7 @@ void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
     attempt.set_ram_bytes(row.ram_bytes());
     count_usage(ctx, id, row, attempt);
   }
-  erase_live(ctx.view, {row.node(), id, row.attempt()});
   count_in_pools(ctx, id, row, false);
-  account_for_end(ctx, id, row, item);
   settle_class(ctx, id, row, item);
   auto outcome = outcome_of(item);
   if (outcome != proto::SUCCEEDED && get_format(ctx.view) >= resume_format)

@@ -30,12 +30,16 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
   } else {
     // A task is in the queue if and only if it waits and is not in a pause.
     if (row->state() != proto::WAITING || row->due_ms() != 0
-        || !has_place(ctx, id, *row))
+        || !has_place(ctx, id, *row) || !has_nodes_for_ranks(ctx, *row, item))
       return;
     leave_waiting(ctx, id, *row);
     start_attempt(ctx, id, *row, node, item.incarnation());
   }
   out.set_granted(true);
+  if (is_in_gang(*row)) {
+    lease_ranks(ctx, id, *row, item);
+    out.set_first_rank(row->gang().first());
+  }
   out.set_first_leased_ms(row->first_leased_ms());
   out.set_memory_bytes(row->memory_bytes());
   out.set_ram_bytes(row->ram_bytes());
@@ -46,7 +50,7 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
     return;
   if (auto head = choose_checkpoint(ctx, id, *row))
     *out.mutable_checkpoint() = std::move(*head);
-  if (get_format(ctx.view) < offers_format)
+  if (get_format(ctx.view) < offers_format || is_in_gang(*row))
     return;
   auto first = first_reusable_attempt(ctx.view, id, *row);
   // Older folders are behind a failure copy, unless their work was accepted.

@@ -32,7 +32,7 @@ void begin_rule(context ctx, const task_id& id, proto::TaskRow& row,
                 std::string label, proto::NodeRule rule) {
   end_node_rule(ctx, id, row);
   auto needs = get_class(ctx.view, row.task_class());
-  if (!needs)
+  if (!needs || needs->nodes() > 0)
     return;
   auto labels
     = unpack_class_labels({needs->labels().begin(), needs->labels().end()});

@@ -169,7 +169,7 @@ void cancel_part(context ctx, const task_id& id, proto::TaskRow row, bool now,
   row.set_paused(false);
   touch(ctx, row);
   store_task(ctx, id, row);
-  add_range(out, id, 1);
+  add_leases_to_stop(id, row, out);
 }
 
 } // namespace

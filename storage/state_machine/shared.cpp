@@ -88,8 +88,9 @@ void change_state(context ctx, const task_id& id, proto::TaskRow& row,
   list_whole(ctx, id, row, to);
   row.set_state(to);
   count_part(ctx, id, row, true);
-  // Of a distributed job or a run, only the parts are counted.
-  if (has_ended(to) && !row.has_job())
+  // Of a distributed job or a run, only the parts are counted. A gang counts
+  // once.
+  if (has_ended(to) && !row.has_job() && row.rank() == 0)
     ctx.effects.ended[{id.product, row.task_class()}].add(to);
 }
 

@@ -95,6 +95,9 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kAnnounced:
       out.mutable_announced();
       return apply_announced(ctx, command.announced());
+    case proto::Command::kLaunchGang:
+      out.mutable_launch_gang();
+      return apply_launch_gang(ctx, command.launch_gang());
     case proto::Command::KIND_NOT_SET:
       return;
   }

@@ -123,7 +123,8 @@ private:
                          class_row_.labels().begin(), class_row_.labels().end())
            && class_row_.weight() == item.weight()
            && class_row_.ram_mib() == item.ram_mib()
-           && class_row_.gpus() == item.gpus() && item.pools().empty()
+           && class_row_.gpus() == item.gpus()
+           && class_row_.nodes() == item.nodes() && item.pools().empty()
            && class_row_.pools().empty();
   }
 
@@ -232,6 +233,7 @@ private:
     row.set_pooled(item.pools_size() > 0);
     row.set_memory_bytes(item.memory_bytes());
     row.clear_ram_bytes();
+    set_nodes(row, item.nodes());
     if (!item.has_pieces() && !item.has_jobs())
       return;
     row.mutable_job()->set_pieces(item.pieces() + item.jobs());
@@ -256,7 +258,7 @@ private:
     auto node = nodes_.find(item.lease_to_node(), incarnation);
     // The node is told that this is the first attempt, so it must be.
     if (node != 0 && !waits && !row.pooled() && !row.has_job()
-        && last_number(row) == 0) {
+        && !is_in_gang(row) && last_number(row) == 0) {
       start_attempt(ctx_, id, row, node, incarnation);
       out.set_leased(true);
       return;

@@ -3,6 +3,7 @@
 
 // Updates the rows of tasks after their spec has changed.
 
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/text/message_text.hpp"
 #include "storage/rows/change_rows.hpp"
@@ -76,6 +77,7 @@ bool has_sane_class(const proto::SubmitCommand::Item& x) {
          && x.spec().size() <= max_spec_bytes && x.not_before_ms() >= 0
          && x.not_before_ms() <= max_time_ms && x.priority() <= max_priority
          && x.priority() >= -max_priority && x.pools_size() <= max_pools
+         && x.nodes() <= max_gang_nodes
          && std::ranges::all_of(x.pools(), is_pool);
 }
 
@@ -85,6 +87,7 @@ proto::ClassRow class_needed_by(const proto::SubmitCommand::Item& x) {
   out.set_weight(x.weight());
   out.set_ram_mib(x.ram_mib());
   out.set_gpus(x.gpus());
+  out.set_nodes(x.nodes());
   *out.mutable_labels() = x.labels();
   *out.mutable_pools() = x.pools();
   return out;
@@ -143,6 +146,7 @@ void update_needs(context ctx, const task_id& id, proto::TaskRow& row) {
   row.set_priority(needs.priority());
   row.set_task_class(needs.task_class());
   row.set_pooled(task_class->pools_size() > 0);
+  set_nodes(row, task_class->nodes());
   if (!row.pooled())
     erase_listed(ctx.view, task_list::pooled, id);
   update_memory(ctx, id, row, needs);
