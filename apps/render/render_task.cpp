@@ -203,6 +203,20 @@ std::string attempt_error(const proto::Attempt& x) {
   return out;
 }
 
+std::string ranks_table(const proto::Gang& x) {
+  std::vector<std::vector<std::string>> rows;
+  for (auto& rank : x.ranks()) {
+    auto is_first = x.has_deciding_rank() && x.deciding_rank() == rows.size();
+    rows.push_back(
+      {std::to_string(rows.size()), rank.node(),
+       std::string{rank.state() == proto::CANCELLED ? "stopped"
+                                                    : state_name(rank.state())}
+         + (is_first ? " first" : ""),
+       rank.cause()});
+  }
+  return render_table({"RANK", "NODE", "STATE", "CAUSE"}, rows);
+}
+
 std::string attempts_table(const proto::Task& x, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& a : x.attempts()) {
@@ -228,11 +242,15 @@ std::string render_task(const proto::Task& x, unix_ms now,
   out.add("name", printable(x.name()));
   if (x.has_piece())
     out.add("piece", std::to_string(x.piece()) + " of job " + x.parent());
+  else if (x.has_rank())
+    out.add("rank", std::to_string(x.rank()) + " of task " + x.parent());
   else
     out.add("run", x.parent());
   out.add("product", printable(x.product()));
   out.add("owner", person_text(x.owner()));
   out.add("kind", printable(x.kind()));
+  if (x.gang().nodes() > 0)
+    out.add("nodes", std::to_string(x.gang().nodes()));
   out.add("state", render_standing(x, now));
   out.add("attempt", std::to_string(x.attempt()) + " ("
                        + std::to_string(x.tries()) + " counted)");
@@ -254,6 +272,8 @@ std::string render_task(const proto::Task& x, unix_ms now,
   add_outcome(out, x);
   if (x.has_spec())
     add_spec(out, x.spec());
+  if (!x.gang().ranks().empty())
+    out.add_block("\n" + ranks_table(x.gang()));
   if (!x.attempts().empty())
     out.add_block("\n" + attempts_table(x, now));
   return out.text();

@@ -17,6 +17,7 @@
 #include "runtime/text/duration.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -296,6 +297,8 @@ find_target_if_allowed(const table_view& view,
   auto x = id ? find_change_target(view, id.value()) : id.error();
   if (!x)
     return x;
+  if (auto why = why_not_for_rank(x.value().id, x.value().row))
+    return *why;
   if (auto why = why_not_allowed(view, request, x.value()); !why.empty())
     return error{ec::conflict, "task " + request.id() + ' ' + why};
   auto okay = check_change(request.change(), x.value().spec);

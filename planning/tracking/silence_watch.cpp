@@ -59,7 +59,8 @@ silence_watch::awaited_command silence_watch::weigh(const inputs& in,
                               in.cluster.has_list()};
   auto counted = effective_silence(seen, in.cluster.find(node), limits_);
   auto silent = std::max(seen.unheard, counted.length);
-  auto work_at_risk = milliseconds{in.state_ms - work.since_ms} - silent;
+  auto work_at_risk
+    = (milliseconds{in.state_ms - work.since_ms} - silent) * work.ranks;
   auto left = [&](bool gains) {
     return patience_for(work_at_risk, counted.node, gains, limits_)
            - counted.length;

@@ -36,6 +36,8 @@ proto::Task outline_of(const proto::Task& x) {
   out.set_changed_ms(x.changed_ms());
   if (x.has_pieces())
     out.mutable_pieces()->set_count(x.pieces().count());
+  if (x.has_gang())
+    out.mutable_gang()->set_nodes(x.gang().nodes());
   if (auto& exec = x.spec().exec(); exec.has_resources())
     *out.mutable_spec()->mutable_exec()->mutable_resources() = exec.resources();
   return out;

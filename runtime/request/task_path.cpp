@@ -25,6 +25,23 @@ result<std::string> no_such_part(std::string why) {
   return error{ec::not_found, std::move(why)};
 }
 
+result<std::string> find_rank(const proto::Task& gang, const std::string& whole,
+                              const std::string& number) {
+  uint32_t n = 0;
+  auto read = std::from_chars(number.data(), number.data() + number.size(), n);
+  if (read.ec != std::errc{} || n >= std::max(gang.gang().nodes(), 1u))
+    return no_such_part("task " + whole + " has no rank " + number + "; it has "
+                        + std::to_string(gang.gang().nodes())
+                        + ", counted from 0");
+  if (n == 0)
+    return gang.id();
+  auto id = parse_task_id(gang.gang().first());
+  if (!id)
+    return no_such_part("task " + whole + " has not started");
+  id.value().sequence += n - 1;
+  return to_string(id.value());
+}
+
 } // namespace
 
 result<> check_task_path(std::string_view text) {
@@ -103,6 +120,8 @@ path_finder::finding path_finder::find_part(const std::string& id,
     return find_job(id, whole, name);
   if (task.has_pieces() && is_piece_number(name))
     return find_piece(task.pieces(), whole, name);
+  if (task.has_gang() && is_piece_number(name))
+    return find_rank(task, whole, name);
   // The command of a trigger is the only job of its run.
   if (task.jobs().count() == 1 && task.jobs().first() != id)
     return find_part(task.jobs().first(), whole, name);

@@ -9,6 +9,7 @@
 #include "storage/query/late_pieces.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -34,14 +35,19 @@ lease_view to_lease(const table_view& view, const live_attempt& x) {
   out.first_leased_ms = row->first_leased_ms();
   out.cancel_requested = row->cancel_requested();
   out.must_restart = row->must_restart();
-  if (auto job = is_piece(*row) ? get_parent(view, x.id, *row) : std::nullopt)
-    out.cancel_requested |= job->cancel_requested();
+  if (auto whole = row->in_run() ? std::nullopt : get_parent(view, x.id, *row))
+    out.cancel_requested |= whole->cancel_requested();
+  if (is_in_gang(*row))
+    out.gang = gang_of(x.id, *row);
   auto spec = read_rules(view, x.id, *row);
   auto built_in = built_in_kinds();
   auto* known = built_in.find(spec.kind());
   auto registered = get_kind(view, spec.kind());
   if (registered || known)
     out.limits = effective_clocks(spec, registered ? *registered : *known);
+  // Only rank 0 is expected to report progress.
+  if (row->rank() > 0)
+    out.limits.stall = {};
   return out;
 }
 
@@ -71,7 +77,7 @@ std::vector<lease_view> get_leases(const table_view& view) {
 std::optional<lease_view> get_lease(const table_view& view,
                                     const attempt_key& key) {
   auto row = get_task(view, key.task);
-  if (!row || row->state() != proto::LEASED || row->attempt() != key.attempt)
+  if (!row || !holds_lease(*row) || row->attempt() != key.attempt)
     return std::nullopt;
   return to_lease(view, {row->node(), key.task, key.attempt});
 }
@@ -140,6 +146,8 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
   auto row = get_task(view, key.task);
   if (!row || row->attempt() != key.attempt)
     return std::nullopt;
+  if (row->rank() > 0)
+    return get_stake(view, {gang_of(key.task, *row), key.attempt}, shift_ms);
   // Commands work on while state time stands still for want of a leader.
   auto leaderless = std::max<int64_t>(shift_ms - row->changed_shift_ms(), 0);
   stake out{row->leased_ms() - leaderless, row->task_class()};
@@ -155,6 +163,7 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
                   .again
                 && spec.retry().retry_on() != proto::RETRY_NEVER;
   auto whole = spec_reader{}.read(view, key.task);
+  out.ranks = std::max(row->gang().nodes(), 1u);
   out.ends_with_node = whole && whole->exec().ends_with_node();
   return out;
 }

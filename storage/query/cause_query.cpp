@@ -7,6 +7,7 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/query/gang_query.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -140,6 +141,10 @@ proto::Cause find_any_cause(const table_view& view, const task_id& id,
   if (row.has_job() && number != 0 && row.reason() != proto::BAD_INPUT)
     if (auto out = cause_of_parts(view, id, row))
       return *out;
+  if (auto out = row.state() == last.outcome() && has_failed(row.state())
+                   ? cause_in_gang(view, id, row, last)
+                   : std::nullopt)
+    return *out;
   return cause_in_attempt(to_string(id), last,
                           describe_end(view, id, row, last));
 }

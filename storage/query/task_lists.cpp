@@ -237,7 +237,7 @@ void list_parts(const table_view& view, const task_id& whole,
   auto row = get_task(view, whole);
   if (row && row->job().flow())
     list_jobs(view, whole, *row, after, page, out);
-  else if (row && row->has_job())
+  else if (row && parts_of(whole, *row).count > 0)
     list_pieces(view, parts_of(whole, *row), after, page, out);
 }
 

@@ -10,6 +10,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/cause_query.hpp"
+#include "storage/query/gang_query.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/task_assembly.hpp"
@@ -107,6 +108,15 @@ void add_parts(const table_view& view, const task_id& id,
   progress.set_message(out.queued() ? "waits for other runs"
                                     : parts_text(job, parts));
   progress.set_changed_ms(get_time(view).date_ms);
+}
+
+void add_gang(const task_id& id, const proto::TaskRow& row, proto::Task& out) {
+  out.mutable_gang()->set_nodes(row.gang().nodes());
+  if (row.gang().rows() > 0)
+    out.mutable_gang()->set_first(to_string(parts_of(id, row).first));
+  // No report says so, because rank 0 has ended.
+  if (row.gang().has_own_end())
+    out.set_state(proto::RUNNING);
 }
 
 /// Adds the outcome of the latest attempt, or where it runs.
@@ -263,6 +273,10 @@ proto::Task assemble(const table_view& view, const task_id& id,
     add_cause(find_cause(view, id, row), out);
   if (row.has_job())
     add_parts(view, id, row, out);
+  else if (row.has_gang())
+    add_gang(id, row, out);
+  if (row.rank() > 0)
+    out.set_rank(row.rank());
   if (row.parent() == 0)
     return out;
   auto parent = job_of(id, row);
@@ -332,11 +346,18 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
   add_changes(view, id, *row, out);
   if (out.has_pieces())
     add_usage(view, id, *row, *out.mutable_pieces());
-  for (auto& attempt : get_attempts(view, id))
+  for (auto& attempt : get_attempts(view, id)) {
+    if (auto cause = attempt.outcome() == proto::CANCELLED
+                       ? std::nullopt
+                       : cause_in_gang(view, id, *row, attempt))
+      *attempt.mutable_cause() = std::move(*cause);
     *out.add_attempts() = std::move(attempt);
+  }
   warn_of_old_outputs(out);
-  if (row->state() == proto::LEASED)
+  if (row->state() == proto::LEASED && !row->gang().has_own_end())
     *out.add_attempts() = open_attempt(view, *row);
+  if (out.has_gang())
+    add_ranks(view, id, *row, *out.mutable_gang());
   if (auto head = get_checkpoint(view, id)) {
     auto& saved = *out.mutable_checkpoint();
     saved.set_size_bytes(head->size());

@@ -70,6 +70,8 @@ struct lease_view {
   int64_t first_leased_ms = 0;
   bool cancel_requested = false;
   bool must_restart = false;
+  /// For a rank of a gang.
+  std::optional<task_id> gang;
 };
 
 /// Returns the time limit of a lease, for its worker.
@@ -111,6 +113,8 @@ struct stake {
   bool has_try = false;
   /// Whether it stands in for a resource, which does not wait for its node.
   bool ends_with_node = false;
+  /// Number of ranks that lose their work with it.
+  uint32_t ranks = 1;
 };
 
 /// Returns the stake of *key*, if that is the task's latest attempt.
