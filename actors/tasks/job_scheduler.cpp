@@ -31,6 +31,14 @@ constexpr auto retry_pause = std::chrono::milliseconds{200};
 /// The TASK_TRACKER repeats a query about free capacity within this time.
 constexpr auto room_query_lifetime = std::chrono::seconds{3};
 
+/// Returns the id of a rank of the task that *lease* has granted.
+task_id id_of_rank(const task_id& task, const proto::LeaseOutcome::Item& lease,
+                   uint32_t rank) {
+  return rank == 0
+           ? task
+           : task_id{task.product, task.binding, lease.first_rank() + rank - 1};
+}
+
 /// Moves assignments into messages, and sums up what each takes.
 auto cut_delivery(job_scheduler_state::delivery& x, batch_limit limit) {
   std::vector<std::pair<proto::Assignments, holdings>> out;
@@ -231,6 +239,11 @@ void job_scheduler_state::on_dispatch() {
       item->set_task_class(pick.task_class);
       item->set_node(pick.worker.node);
       item->set_incarnation(pick.worker.incarnation);
+      for (auto& worker : pick.others) {
+        auto& rank = *item->add_ranks();
+        rank.set_node(worker.node);
+        rank.set_incarnation(worker.incarnation);
+      }
     }
   });
   tell_savings();
@@ -264,22 +277,12 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
       if (!said.granted())
         continue;
       // The worker may not suit the new spec.
-      if (has_changes && has_newer_spec(view, pick.id)) {
-        outdated.items.emplace_back(pick.id, attempt);
-        continue;
-      }
-      auto assignment = std::make_unique<proto::Assignment>();
-      auto* spec = specs.describe_assignment(view, {pick.id, attempt}, said,
-                                             *assignment);
-      if (!spec)
-        continue; // The view failed; the lease will expire.
-      if (spec->has_exec())
-        assignment->set_owner(get_owner(view, pick.id));
-      assignment->set_fills_gap(pick.fills_gap);
-      auto& to = out[pick.worker];
-      to.assignments.push_back(std::move(assignment));
-      add_lease(to, pick.id, attempt, pick.worker, *spec,
-                said.first_leased_ms());
+      auto is_outdated = has_changes && has_newer_spec(view, pick.id);
+      for (uint32_t rank = 0; rank <= pick.others.size(); ++rank)
+        if (is_outdated)
+          outdated.items.emplace_back(id_of_rank(pick.id, said, rank), attempt);
+        else
+          add_assignment(view, pick, rank, attempt, said, out);
     }
   });
   if (!read)
@@ -293,17 +296,53 @@ void job_scheduler_state::leased(lease_round& round, proto::Outcome& outcome) {
     schedule_dispatch();
 }
 
+void job_scheduler_state::add_assignment(const table_view& view,
+                                         const dispatcher::pick& pick,
+                                         uint32_t rank, uint32_t attempt,
+                                         const proto::LeaseOutcome::Item& lease,
+                                         deliveries& out) {
+  auto assignment = std::make_unique<proto::Assignment>();
+  auto* spec
+    = specs.describe_assignment(view, {pick.id, attempt}, lease, *assignment);
+  if (!spec)
+    return; // The view failed; the lease will expire.
+  if (spec->has_exec())
+    assignment->set_owner(get_owner(view, pick.id));
+  assignment->set_fills_gap(pick.fills_gap);
+  auto id = id_of_rank(pick.id, lease, rank);
+  auto& worker = rank == 0 ? pick.worker : pick.others[rank - 1];
+  auto& to = out[worker];
+  add_lease(to, id, attempt, worker, *spec, lease.first_leased_ms());
+  if (auto nodes = spec->exec().nodes(); nodes > 0) {
+    assign_ref(*assignment->mutable_ref(), attempt_key{id, attempt});
+    auto& info = *assignment->mutable_rank();
+    *info.mutable_gang() = to_ref(pick.id);
+    info.set_number(rank);
+    info.set_nodes(nodes);
+    to.leases.back().gang = pick.id;
+  }
+  // Only rank 0 is expected to report progress.
+  if (rank > 0)
+    to.leases.back().limits.stall = {};
+  to.assignments.push_back(std::move(assignment));
+}
+
 void job_scheduler_state::return_leases(const lease_round& round,
                                         undelivered_leases xs) {
   if (xs.items.empty())
     return;
   self->send(tracker, std::move(xs));
   // The dispatcher has counted them against the offers.
-  for (auto& pick : round.picks)
-    if (auto w = workers.find(pick.worker); w != workers.end()) {
-      refresh_offer(pick.worker);
-      queue.hear_holdings(pick.worker, w->second.credit.held());
+  auto refresh = [this](const worker_key& key) {
+    if (auto w = workers.find(key); w != workers.end()) {
+      refresh_offer(key);
+      queue.hear_holdings(key, w->second.credit.held());
     }
+  };
+  for (auto& pick : round.picks) {
+    refresh(pick.worker);
+    std::ranges::for_each(pick.others, refresh);
+  }
 }
 
 void job_scheduler_state::add_lease(delivery& to, const task_id& task,
@@ -359,7 +398,8 @@ void job_scheduler_state::tell_savings() {
     if (w == workers.end() || !w->second.handle)
       continue;
     proto::Assignments message;
-    write_savings(all, *message.mutable_savings()->mutable_items());
+    write_savings(all, *message.mutable_savings()->mutable_items(),
+                  read_clock());
     message.set_number(w->second.credit.send({}));
     self->send(w->second.handle, std::move(message));
   }

@@ -96,6 +96,7 @@ struct job_scheduler_state {
     resources size = 1;
     /// Sorted.
     std::vector<pool_limit> pools{};
+    uint32_t nodes = 0;
 
     auto operator<=>(const class_needs&) const = default;
   };
@@ -362,6 +363,11 @@ struct job_scheduler_state {
                      const proto::Error& why);
 
   void leased(lease_round& round, proto::Outcome& outcome);
+
+  /// Adds one rank of a pick that was leased; an ordinary task has only rank 0.
+  void add_assignment(const table_view& view, const dispatcher::pick& pick,
+                      uint32_t rank, uint32_t attempt,
+                      const proto::LeaseOutcome::Item& lease, deliveries& out);
 
   /// Ends leases of *round* that no worker is told of.
   void return_leases(const lease_round& round, undelivered_leases xs);

@@ -42,6 +42,7 @@ bool job_scheduler_state::load_class(const table_view& view, uint32_t number) {
                     {std::max(row->weight(), 1u), row->ram_mib(), row->gpus()}};
   for (auto& pool : row->pools())
     needs.pools.push_back({pool.name(), pool.places()});
+  needs.nodes = row->nodes();
   add_class(number, needs);
   return true;
 }
@@ -51,7 +52,8 @@ void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
     return;
   classes.insert_or_assign(needs, number);
   auto rules = unpack_class_labels(needs.labels);
-  queue.define_class(number, needs.kind, rules, needs.size, needs.pools);
+  queue.define_class(number, needs.kind, rules, needs.size, needs.pools,
+                     needs.nodes);
   if (queue.is_preemptible(number))
     preemptible.classes.emplace(number, needs.size);
 }
@@ -65,6 +67,7 @@ uint32_t job_scheduler_state::class_with(const class_needs& needs) {
   row.set_weight(needs.size.slots);
   row.set_ram_mib(needs.size.ram_mib);
   row.set_gpus(needs.size.gpus);
+  row.set_nodes(needs.nodes);
   auto found = store->read(
     [&](const table_view& view, uint64_t) { return find_class(view, row); });
   // The task then passes through the queue.

@@ -69,7 +69,7 @@ caf::result<proto::Reply> job_scheduler_state::count(proto::Request& x) {
         known->second = queue.explain(y.task_class).is_stuck();
       if (known->second
           || exceeded_cap(queue.shares().limits_of(y.product), {},
-                          size_of_class(view, y.task_class)))
+                          charge_of_class(view, y.task_class)))
         for (auto& first : get_queued(view, y, 1))
           stuck.Add(to_string(first.id));
     }
@@ -108,7 +108,7 @@ void job_scheduler_state::explain_product(const table_view& view,
                                           const start_forecast& start,
                                           proto::ExplainReply& out) {
   auto product = id.product;
-  auto size = size_of_class(view, row.task_class());
+  auto size = charge_of_class(view, row.task_class());
   auto& shares = queue.shares();
   auto leased = get_leased(view, product);
   auto now_ms = store->clock().at(self->clock().now());

@@ -38,6 +38,7 @@ job_scheduler_state::class_needs needs_of(const proto::TaskSpec& x) {
   std::sort(out.labels.begin(), out.labels.end());
   for (auto& pool : pools_of(x))
     out.pools.push_back({pool.name(), pool.places()});
+  out.nodes = x.exec().nodes();
   return out;
 }
 
@@ -299,8 +300,9 @@ bool job_scheduler_state::may_start_at_once(const checked_spec& x) {
       && time_limits_in(x.spec.timeouts()).limit != unknown_time)
     return false;
   return !has_old_binding(x.item) && !is_held_at_first(x.spec)
-         && !x.spec.has_split() && !x.spec.has_flow() && x.item.trees().empty()
-         && !is_settling() && !queue.awaits_store(product)
+         && !x.spec.has_split() && !x.spec.has_flow() && x.item.nodes() == 0
+         && x.item.trees().empty() && !is_settling()
+         && !queue.awaits_store(product)
          && !(queue.shares().is_capped(product) && x.spec.queue().empty());
 }
 

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <limits>
+#include <utility>
 
 namespace coppice {
 
@@ -42,7 +43,9 @@ std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
   for (auto& x : attempts_before(view_, id, next_attempt(id), most))
     if (x.outcome() == proto::FAILED && !is_move(x.reason())
         && x.reason() != proto::CONTINUED)
-      out.push_back(x.node());
+      out.push_back(std::cmp_less(x.deciding_rank(), x.nodes_size())
+                      ? x.nodes(static_cast<int>(x.deciding_rank()))
+                      : x.node());
   return out;
 }
 
@@ -97,7 +100,8 @@ std::vector<leased_task> table_queue_reader::leases_of(uint32_t product) {
         = x.id.product == product ? get_task(view_, x.id) : std::nullopt)
       out.push_back({x.id, row->task_class(),
                      std::chrono::milliseconds{now_ms_ - row->leased_ms()},
-                     time_limits_in(read_rules(view_, x.id, *row).timeouts())});
+                     time_limits_in(read_rules(view_, x.id, *row).timeouts()),
+                     row->rank() > 0});
   return out;
 }
 

@@ -33,6 +33,9 @@ struct granted_lease {
   clocks limits;
   /// State time of the first lease of the task, Unix time in milliseconds.
   int64_t first_leased_ms = 0;
+
+  /// For a rank of a gang.
+  std::optional<task_id> gang{};
 };
 
 /// To the TASK_TRACKER, always before the node can know about the leases.

@@ -109,6 +109,7 @@ struct executor_state {
 
   void perform(worker_actions::start_run& x);
 
+  void perform(worker_actions::launch_rank& x);
   void perform(worker_actions::stop_run& x);
   void perform(worker_actions::warn_run& x);
 

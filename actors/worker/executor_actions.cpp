@@ -76,6 +76,11 @@ void executor_state::perform(worker_actions::start_run& x) {
                          "the node has reached its limit of processes")}});
 }
 
+void executor_state::perform(worker_actions::launch_rank& x) {
+  if (auto* control = control_of(x.key))
+    control->launch(x.addresses);
+}
+
 void executor_state::perform(worker_actions::stop_run& x) {
   if (auto* control = control_of(x.key))
     control->stop(x.grace, x.why);

@@ -49,6 +49,9 @@ public:
   ask_for_checkpoint(std::chrono::steady_clock::time_point may_wait_until)
     = 0;
 
+  /// Lets a rank that is ready launch its command.
+  virtual void launch(const proto::GangAddresses&) {}
+
   /// Warns a command of its time limit.
   virtual void warn(const worker_actions::warn_run&) {}
 

@@ -54,7 +54,8 @@ void dispatcher::hear_end(uint32_t product, bool was_short) {
 
 std::optional<worker_key> dispatcher::claim(uint32_t task_class) {
   auto i = classes_.find(task_class);
-  if (i == classes_.end() || !i->second.pools.empty())
+  if (i == classes_.end() || !i->second.pools.empty()
+      || i->second.shape->nodes > 1)
     return std::nullopt;
   auto& x = *i->second.shape;
   // A new task must not take a worker that a waiting task could use.
@@ -102,6 +103,8 @@ void dispatcher::serve_blocked(queue_reader& queue, const queued_task& task) {
   if (!x.shape->is_private_queue
       && (round_.blocked.empty() || round_.blocked.back().queue != &x))
     round_.blocked.push_back(task);
+  if (x.shape->nodes > 1)
+    reserve_free_sites(queue, task);
   if (!has_gap(*x.shape) || round_.skipped.size() >= max_backfilled_lanes)
     return block(*x.shape);
   if (backfill(queue, task))
@@ -153,7 +156,11 @@ bool dispatcher::defer(queue_reader& queue, const queued_task& task,
     }
     renew_hold_back(worker);
   }
-  return !reservation_of(task) && reserve_for_overtaken(worker, x.product);
+  auto overtakes
+    = [&](auto* on) { return reserve_for_overtaken(*on, x.product); };
+  return !reservation_of(task)
+         && (overtakes(&worker)
+             || std::ranges::any_of(where.others, overtakes));
 }
 
 void dispatcher::pick_one(queue_reader& queue, const queued_task& task,
@@ -175,13 +182,15 @@ void dispatcher::pick_one(queue_reader& queue, const queued_task& task,
     shares_.count_served(x.product);
   for (auto& place : x.pools)
     ++place.pool->picked;
+  if (shape.nodes > 1)
+    return pick_gang(task, where);
   auto avoided = queue.failed_on(id);
   auto* worker = where.on;
   if (std::ranges::count(avoided, worker->key.node) > 0)
     if (auto* other = best_worker(shape, shape.is_packed(), false, avoided))
       worker = other;
   // A task must use the capacity that was reserved for it.
-  if (auto* own = reservation_of(task); !own || own->on != worker)
+  if (auto* own = reservation_of(task); !own || !own->is_on(worker))
     worker = nearest_worker(queue, shape, id, worker, avoided);
   auto fills_gap = where.fills_gap && worker == where.on;
   auto [i, is_new] = flights_.emplace(id, flight{&x, task.at, worker->key});
@@ -200,7 +209,7 @@ void dispatcher::pick_one(queue_reader& queue, const queued_task& task,
 }
 
 uint32_t dispatcher::picks_per_turn(const task_queue& x) const {
-  if (!shares_.of(x.product).short_task_ended_at || !x.shape->size.is_plain()
+  if (!shares_.of(x.product).short_task_ended_at || !x.shape->is_plain()
       || !x.pools.empty() || shares_.is_capped(x.product)
       || x.in->queues.size() > 1 || x.in->product->ready_lanes.size() > 1)
     return 1;
@@ -281,18 +290,24 @@ bool dispatcher::settled(const task_id& id, bool granted) {
     return false;
   auto& x = node.mapped();
   auto& shape = *x.queue->shape;
-  auto& worker = workers_.at(x.worker);
-  COPPICE_ASSERT(worker.reserved.covers(shape.size));
-  if (x.saving != 0) {
-    std::erase_if(worker.served, [&](auto& y) { return y.number == x.saving; });
-    workers_to_notify_.insert(x.worker);
-  }
-  if (x.attempt)
-    running_.settled(x.worker, id, granted);
-  release(x.worker, shape.size, granted);
+  auto settle_on = [&](const worker_key& key) {
+    auto& worker = workers_.at(key);
+    COPPICE_ASSERT(worker.reserved.covers(shape.size));
+    if (x.saving != 0) {
+      std::erase_if(worker.served,
+                    [&](auto& y) { return y.number == x.saving; });
+      workers_to_notify_.insert(key);
+    }
+    if (x.attempt)
+      running_.settled(key, id, granted);
+    release(key, shape.size, granted);
+    shares_.settle(id.product, shape.nodes > 1 ? shape.size : shape.charge(),
+                   granted ? &key : nullptr);
+  };
+  settle_on(x.worker);
+  std::ranges::for_each(x.others, settle_on);
   if (granted && shape.reservation == 0)
     shape.stuck = 0;
-  shares_.settle(id.product, shape.charge(), granted ? &x.worker : nullptr);
   for (auto& place : x.queue->pools)
     --place.pool->picked;
   promotions_.settled(id);

@@ -44,7 +44,8 @@ namespace coppice {
 /// The first task in line that does not fit gets a reservation: in its pools,
 /// below its product's caps (together, its *quotas*), and then on a worker.
 /// `reservation_plan.hpp` decides which tasks may pass it. Workers pass the
-/// reservations on to the other shards.
+/// reservations on to the other shards. A gang is picked for all its workers at
+/// once, and has one reservation on all of them.
 ///
 /// All shards see the same free capacity. So a pick of more than a single slot
 /// on a shared worker is first a *bid*: it joins the worker's queue of
@@ -61,6 +62,9 @@ public:
     worker_key worker;
     /// See `running_attempt`.
     bool fills_gap = false;
+
+    /// For a gang: the workers of the ranks after rank 0.
+    std::vector<worker_key> others{};
 
     bool operator==(const pick&) const = default;
   };
@@ -83,9 +87,11 @@ public:
   /// change. No node meets a rule that cannot be parsed.
   /// @param size What a task takes; 0 slots count as 1.
   /// @param pools Pools that must each have a free place when a task starts.
+  /// @param nodes Number of nodes on each of which a task takes *size*.
   void define_class(uint32_t task_class, const std::string& kind,
                     const std::vector<std::string>& labels, resources size = 1,
-                    const std::vector<pool_limit>& pools = {});
+                    const std::vector<pool_limit>& pools = {},
+                    uint32_t nodes = 1);
 
   /// Forgets all classes except those in *used*, and those that picks, claims,
   /// reservations or other shards refer to.
@@ -295,6 +301,8 @@ private:
   using profile_key = dispatching::profile_key;
   using worker_state = dispatching::worker_state;
   using flight = dispatching::flight;
+  using worker_list = dispatching::worker_list;
+  using site_choice = dispatching::site_choice;
 
   // -- workers (dispatcher_workers.cpp) ---------------------------------------
 
@@ -330,7 +338,7 @@ private:
   /// Returns whether *worker* matches *x* and is large enough.
   static bool may_reserve_on(const task_shape& x, const worker_state& worker);
 
-  /// Returns whether any worker matches *x* and is large enough.
+  /// Returns whether enough workers match *x* and are large enough.
   bool is_runnable(task_shape& x) const;
 
   timeline timeline_of(const worker_state& x) const;
@@ -392,20 +400,25 @@ private:
 
   void restart_stuck_limits(task_reservation& x) const;
 
-  void move_if_earlier(const task_reservation& x,
+  /// Moves a stuck reservation to other workers, or else suspends it.
+  void move_stuck(task_reservation& x);
+
+  void move_if_earlier(task_reservation& x,
                        const std::set<worker_key>& changed);
 
   /// Returns up to *n* workers after *after* on which *x* could reserve.
-  std::vector<worker_state*> sites_for(const task_shape& x,
-                                       const worker_key& after, size_t n);
+  worker_list sites_for(const task_shape& x, const worker_key& after, size_t n);
 
-  /// Returns where and when *task* is certain to fit first; null without
-  /// *sites*.
-  std::pair<worker_state*, ms>
-  best_site(const queued_task& task,
-            const std::vector<worker_state*>& sites) const;
+  /// Returns where among *sites* and when *task* is certain to fit first.
+  site_choice best_sites(const queued_task& task, const worker_list& sites);
 
-  void begin_reservation(const queued_task& task, worker_state& on);
+  /// Returns the entry that a reservation of *task* has, or would have.
+  saving saving_for(const queued_task& task);
+
+  void begin_reservation(const queued_task& task, const worker_list& on);
+
+  /// Replaces the workers of *x*. It keeps its place on those that stay.
+  void set_sites(task_reservation& x, const worker_list& on);
 
   void end_reservation(const task_reservation& x);
 
@@ -423,6 +436,32 @@ private:
 
   bool wins_bid(const worker_state& x, const queued_task& task,
                 std::vector<saving> ahead);
+
+  // -- gangs (dispatcher_gangs.cpp) -------------------------------------------
+
+  /// Splits *xs* into the groups of nodes that can reach each other.
+  static std::array<worker_list, 2> by_network(const worker_list& xs);
+
+  /// Returns the most workers that could run one gang of *x* together.
+  size_t count_sites(const task_shape& x) const;
+
+  /// Returns a worker for each rank of *task* that has room at once, or none.
+  worker_list free_sites(queue_reader& queue, queued_task& task);
+
+  /// See `find_place`. Shared workers must have confirmed a reservation.
+  placement find_gang_place(queue_reader& queue, queued_task& task);
+
+  /// Reserves the workers on which *task* would fit at once, so that they
+  /// confirm it. That takes the place of a bid.
+  void reserve_free_sites(queue_reader& queue, queued_task task);
+
+  /// Does the part of `pick_one` that depends on workers.
+  void pick_gang(const queued_task& task, const placement& where);
+
+  /// Tells all workers of a gang's reservation when the last of them is free.
+  void update_gang_start(task_reservation& x);
+
+  void explain_gang(const task_shape& x, why_waiting& out) const;
 
   // -- pools and caps (dispatcher_quotas.cpp) ---------------------------------
 
@@ -600,7 +639,7 @@ private:
   /// @param group The shard in which the tasks wait, unless it is this one.
   task_shape& shape_of(const std::string& kind,
                        const std::vector<std::string>& labels, resources size,
-                       const std::optional<std::string>& group);
+                       uint32_t nodes, const std::optional<std::string>& group);
 
   /// Forgets the shapes that no class has.
   void forget_shapes();
@@ -645,7 +684,7 @@ private:
 
   /// By the arguments of `shape_of`.
   std::map<std::tuple<std::string, std::vector<std::string>, resources,
-                      std::optional<std::string>>,
+                      uint32_t, std::optional<std::string>>,
            task_shape>
     shapes_;
 
@@ -728,6 +767,9 @@ private:
 
   /// Last number given to a reservation or a bid.
   uint64_t last_number_ = 0;
+
+  /// Highest stamp of a gang in any shard; see `saving::stamp`.
+  uint64_t last_stamp_ = 0;
 
   /// Worker of the newest reservation; the next search begins after it.
   worker_key last_reserved_worker_;

@@ -87,8 +87,10 @@ dispatcher::placement dispatcher::place_in_gap(queue_reader& queue,
 dispatcher::placement dispatcher::find_place(queue_reader& queue,
                                              queued_task& task) {
   auto& x = *task.queue->shape;
+  if (x.nodes > 1)
+    return find_gang_place(queue, task);
   if (auto* own = reservation_of(task))
-    if (auto where = place_in_gap(queue, task, *own->on); where.on)
+    if (auto where = place_in_gap(queue, task, *own->on.front()); where.on)
       return where;
   auto packs = x.is_packed();
   placement out{best_worker(x, packs)};
@@ -178,7 +180,10 @@ bool dispatcher::backfill(queue_reader& queue, const queued_task& first) {
   if (!best)
     return false;
   auto where = find_place(queue, *best);
-  if (!reserve_for_overtaken(*where.on, first.queue->product))
+  auto overtakes = [&](auto* on) {
+    return reserve_for_overtaken(*on, first.queue->product);
+  };
+  if (!overtakes(where.on) && std::ranges::none_of(where.others, overtakes))
     pick_shortest(queue, *best, where);
   return true;
 }

@@ -20,11 +20,20 @@ void dispatcher::hear(const worker_key& worker, const saving_news& news) {
     starts_ += news.starts - x.news.starts;
   x.news.starts = news.starts;
   x.news.is_shared = news.is_shared;
-  for (auto& kept : news.line)
+  for (auto& kept : news.line) {
     x.heard = std::max(x.heard, kept.number);
+    last_stamp_ = std::max(last_stamp_, kept.stamp);
+    if (auto own = reservations_.find(kept.number);
+        own != reservations_.end() && kept.stamp != 0 && own->second.is_on(&x))
+      own->second.confirmed.insert(&x);
+  }
   if (!x.bids.empty())
     decide_bids(x, news.line);
-  if (news.line == x.news.line)
+  auto is_same = [](const saving& a, const saving& b) {
+    return a == b
+           && (a.number != 0 || !is_other_start(a.not_before, b.not_before));
+  };
+  if (std::ranges::equal(news.line, x.news.line, is_same))
     return;
   // The worker decides the order, but may not know this shard's latest changes.
   std::vector<saving> line;
@@ -37,15 +46,15 @@ void dispatcher::hear(const worker_key& worker, const saving_news& news) {
       line.push_back(*own);
   for (auto& kept : x.news.line)
     if (kept.number != 0 && std::ranges::count(line, kept) == 0)
-      line.push_back(kept);
-  if (line != x.news.line)
+      line.insert(place_in_line(line, kept), kept);
+  if (!std::ranges::equal(line, x.news.line, is_same))
     set_line(x, std::move(line));
 }
 
 bool dispatcher::bid(const queued_task& task, worker_state& worker) {
   auto& size = task.queue->shape->size;
   auto* own = reservation_of(task);
-  auto is_here = own && own->on == &worker;
+  auto is_here = own && own->is_on(&worker);
   if (own)
     last_reserving_product_ = task.queue->product;
   if (size.is_plain() || !worker.news.is_shared

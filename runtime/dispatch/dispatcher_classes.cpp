@@ -15,25 +15,29 @@ namespace coppice {
 void dispatcher::define_class(uint32_t task_class, const std::string& kind,
                               const std::vector<std::string>& labels,
                               resources size,
-                              const std::vector<pool_limit>& pools) {
+                              const std::vector<pool_limit>& pools,
+                              uint32_t nodes) {
   if (!known_class(task_class))
-    classes_[task_class] = {&shape_of(kind, labels, size, std::nullopt), pools};
+    classes_[task_class]
+      = {&shape_of(kind, labels, size, nodes, std::nullopt), pools};
 }
 
 dispatcher::task_shape&
 dispatcher::shape_of(const std::string& kind,
                      const std::vector<std::string>& labels, resources size,
-                     const std::optional<std::string>& group) {
+                     uint32_t nodes, const std::optional<std::string>& group) {
   size.slots = std::max(size.slots, 1u);
-  auto [i, added] = shapes_.try_emplace({kind, labels, size, group});
+  nodes = std::max(nodes, 1u);
+  auto [i, added] = shapes_.try_emplace({kind, labels, size, nodes, group});
   auto& x = i->second;
   if (!added)
     return x;
   x.number = ++last_shape_number_;
   x.kind = kind;
   x.size = size;
+  x.nodes = nodes;
   x.is_foreign = group.has_value();
-  has_large_shapes_ |= !size.is_plain();
+  has_large_shapes_ |= !x.is_plain();
   // Clusters without such classes do not pay for these orders.
   if (auto n = static_cast<size_t>(size.scarcest()) + 1; n > orders_) {
     orders_ = n;

@@ -38,7 +38,7 @@ std::vector<unmet_demand> dispatcher::unmet_demands(queue_reader& queue) {
   std::vector<unmet_demand> out;
   for (auto& item : all.items()) {
     auto& x = *classes_.at(item.task_class()).shape;
-    if (x.matching.empty()
+    if (x.matching.empty() || x.nodes > 1
         || (best_worker(x, false) && shares_.allows(item.product(), x.size)))
       continue;
     out.push_back({item.product(), item.task_class(), x.size, item.priority(),
@@ -60,9 +60,10 @@ dispatcher::capacity_for(const unmet_demand& x,
     return std::nullopt;
   auto& w = i->second;
   auto out = w.unused.idle;
-  for (auto& [what, start, spare] : w.plan) {
+  for (auto& [what, start, spare, fits_at] : w.plan) {
     // An older worker does not report whose a reservation is.
-    if (what.size == x.size && (what.product == x.product || what.product == 0))
+    if (what.size == x.size && what.stamp == 0
+        && (what.product == x.product || what.product == 0))
       break;
     if (what.product == x.product && what.priority < x.priority)
       continue;

@@ -70,7 +70,7 @@ dispatcher::check_quotas(queue_reader& queue, queued_task& task) {
     return why;
   if (x.shape->is_private_queue || !shares_.is_capped(x.product))
     return std::nullopt;
-  if (!shares_.allows(x.product, x.shape->size))
+  if (!shares_.allows(x.product, x.shape->charge()))
     return quota_refusal{nullptr, false};
   auto first = first_admitted(queue, *x.in->product);
   for (auto* y : x.in->product->foreign)
@@ -114,8 +114,8 @@ bool dispatcher::may_pass(queue_reader& queue, queued_task& task,
       || (task.at.priority == first.at.priority && reservation_of(task)))
     return true;
   auto& x = *first.queue;
-  const saving wanted{0, pool ? 1 : x.shape->size};
-  auto size = pool ? 1 : task.queue->shape->size;
+  const saving wanted{0, pool ? 1 : x.shape->charge()};
+  auto size = pool ? 1 : task.queue->shape->charge();
   if (quota_for(queue, x, pool).idle().less(wanted.size).covers(size))
     return true;
   auto& wait = pool ? pool->wait : x.in->product->cap_wait;
@@ -139,9 +139,9 @@ bool dispatcher::may_pass(queue_reader& queue, queued_task& task,
   if (!pool && start == unknown_time && !x.in->product->foreign.empty())
     passing.traits.limit = unknown_time;
   // The first task also waits for the attempts on its worker.
-  if (own)
-    for (auto& y : own->on->future.attempts)
-      if (own->on->future.end_of(y) <= on_worker)
+  for (auto* site : own ? own->on : worker_list{})
+    for (auto& y : site->future.attempts)
+      if (site->future.end_of(y) <= on_worker)
         future.attempts.push_back({y.task, {}, now_});
   return decide_passage(future, plan, age, passing) == passage::allowed;
 }
@@ -162,26 +162,35 @@ timeline dispatcher::quota_timeline(queue_reader& queue, const task_queue& x,
                                     const dispatching::pool_state* pool) {
   auto out = quota_for(queue, x, pool);
   resources listed;
-  auto add = [&](const task_id& id, uint32_t task_class, ms end) {
-    auto i = classes_.find(task_class);
-    if (i == classes_.end()
-        || (pool
-            && std::ranges::count(i->second.pools, pool->name,
-                                  &pool_limit::name)
-                 == 0))
-      return;
-    out.attempts.push_back({id, pool ? 1 : i->second.shape->charge(), end});
-    listed += out.attempts.back().size;
-  };
+  auto add
+    = [&](const task_id& id, uint32_t task_class, ms end, bool is_lease) {
+        auto i = classes_.find(task_class);
+        if (i == classes_.end()
+            || (pool
+                && std::ranges::count(i->second.pools, pool->name,
+                                      &pool_limit::name)
+                     == 0))
+          return;
+        // Each rank of a gang has a separate lease.
+        auto& shape = *i->second.shape;
+        out.attempts.push_back({id,
+                                pool                          ? 1
+                                : is_lease && shape.nodes > 1 ? shape.size
+                                                              : shape.charge(),
+                                end});
+        listed += out.attempts.back().size;
+      };
   auto [leases, is_new] = round_.leases.try_emplace(x.product);
   if (is_new)
     leases->second = queue.leases_of(x.product);
   for (auto& y : leases->second)
-    add(y.id, y.task_class,
-        y.traits.latest_end(now_ - y.age, running_.max_stop_timeout()));
+    if (!pool || !y.is_later_rank)
+      add(y.id, y.task_class,
+          y.traits.latest_end(now_ - y.age, running_.max_stop_timeout()), true);
   for (auto& [id, y] : flights_)
     if (id.product == x.product)
-      add(id, y.queue->task_class, y.attempt ? y.attempt->end : unknown_time);
+      add(id, y.queue->task_class, y.attempt ? y.attempt->end : unknown_time,
+          false);
   // A worker reports free resources before the end of the lease is durable.
   out.used += listed.less(out.used);
   return out;

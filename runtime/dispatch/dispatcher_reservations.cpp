@@ -30,9 +30,8 @@ constexpr uint32_t max_stuck_doublings = 20;
 /// reservation outlasts that.
 constexpr auto max_quota_delay = std::chrono::seconds{5};
 
-saving saving_for(const dispatching::queued_task& x, uint64_t number) {
-  return {number, x.queue->shape->size, x.queue->product, x.at.priority,
-          !x.queue->shape->is_preemptible};
+size_t candidates_for(const dispatching::task_shape& x) {
+  return x.nodes > 1 ? SIZE_MAX : reservation_candidates;
 }
 
 /// Returns for how long a condition has held, given whether it *holds* at
@@ -62,7 +61,11 @@ dispatcher::reservation_of(const queued_task& task) {
 }
 
 dispatcher::ms dispatcher::start_of(const task_reservation& x) {
-  return x.on->plan.at(x.on->ahead_of(x.what.number).size()).start;
+  ms out{0};
+  for (auto* site : x.on)
+    out = std::max(out,
+                   site->plan.at(site->ahead_of(x.what.number).size()).fits_at);
+  return out;
 }
 
 // -- which tasks get reservations ---------------------------------------------
@@ -72,29 +75,31 @@ bool dispatcher::can_add_reservation(const task_shape& x) const {
   auto shares_worker = false;
   // Reservations that got stuck do not count, as they may stay stuck forever.
   for (auto& [number, y] : reservations_)
-    if (y.task.queue->shape->stuck == 0 && !y.what.size.is_plain()) {
+    if (y.task.queue->shape->stuck == 0 && !y.what.is_plain()) {
       ++count;
-      shares_worker |= may_reserve_on(x, *y.on);
+      shares_worker |= std::ranges::any_of(
+        y.on, [&](auto* w) { return may_reserve_on(x, *w); });
     }
   return x.reservation == 0
-         && (x.size.is_plain() || !shares_worker
+         && (x.is_plain() || !shares_worker
              || count <= workers_.size() / workers_per_reservation);
 }
 
 bool dispatcher::take_over_reservation(const queued_task& task) {
   auto& x = *task.queue->shape;
-  if (x.size.is_plain())
+  if (x.is_plain())
     return false;
   for (auto& [number, y] : reservations_)
     if (y.what.product == task.queue->product
-        && y.what.priority < task.at.priority && !y.what.size.is_plain()
-        && may_reserve_on(x, *y.on)
+        && y.what.priority < task.at.priority && !y.what.is_plain()
+        && std::ranges::any_of(y.on,
+                               [&](auto* w) { return may_reserve_on(x, *w); })
         && (x.reservation == 0 || x.reservation == number)) {
-      auto& on = *y.on;
+      auto after = y.on.front()->key;
       end_reservation(y);
-      auto* best
-        = best_site(task, sites_for(x, on.key, reservation_candidates)).first;
-      begin_reservation(task, best ? *best : on);
+      if (auto best = best_sites(task, sites_for(x, after, candidates_for(x)));
+          !best.on.empty())
+        begin_reservation(task, best.on);
       return true;
     }
   return false;
@@ -103,7 +108,7 @@ bool dispatcher::take_over_reservation(const queued_task& task) {
 void dispatcher::end_displaced_reservations(const queued_task& task,
                                             worker_state& worker) {
   auto x = as_passing(task, running_.stop_timeout_on(worker.key));
-  for (auto& [what, start, spare] : std::vector{worker.plan})
+  for (auto& [what, start, spare, fits_at] : std::vector{worker.plan})
     if (what.number != 0 && what.product == x.product
         && what.priority < x.priority && !spare.covers(x.size)
         && (start == unknown_time || x.end > start)) {
@@ -117,20 +122,21 @@ bool dispatcher::try_to_reserve(const queued_task& task) {
   auto& x = *task.queue->shape;
   if (!can_add_reservation(x))
     return false;
-  auto sites = sites_for(x, last_reserved_worker_, reservation_candidates);
+  auto sites = sites_for(x, last_reserved_worker_, candidates_for(x));
   // Only another reservation, or another shard, can take the next free slot
   // from a single-slot task that is first in line.
-  if (x.size.is_plain())
+  if (x.is_plain())
     std::erase_if(sites, [&](const worker_state* w) {
       return !(w->news.is_shared && line_.is_promoted(*task.queue->in))
-             && std::ranges::all_of(w->news.line, &resources::is_plain,
-                                    &saving::size);
+             && std::ranges::all_of(w->news.line, &saving::is_plain);
     });
-  auto* worker = best_site(task, sites).first;
-  if (!worker || (now_ < worker->rests_until && worker->preempted_for != &x))
+  auto best = best_sites(task, sites).on;
+  if (best.empty() || std::ranges::any_of(best, [&](auto* w) {
+        return now_ < w->rests_until && w->preempted_for != &x;
+      }))
     return false;
-  begin_reservation(task, *worker);
-  last_reserved_worker_ = worker->key;
+  begin_reservation(task, best);
+  last_reserved_worker_ = best.front()->key;
   return true;
 }
 
@@ -138,7 +144,7 @@ bool dispatcher::reserve_for_overtaken(const worker_state& worker,
                                        uint32_t overtaker) {
   for (auto& task : round_.blocked) {
     auto& x = *task.queue;
-    if (x.shape->is_foreign || x.shape->size.is_plain()
+    if (x.shape->is_foreign || x.shape->is_plain()
         || !may_reserve_on(*x.shape, worker) || in_flight(task.id()))
       continue;
     if (take_over_reservation(task))
@@ -156,11 +162,11 @@ bool dispatcher::reserves_at_once(const queued_task& task) const {
   auto& x = *task.queue;
   if (shares_.of(x.product).held.slots == 0 || line_.is_promoted(*x.in))
     return true;
-  if (x.shape->size.is_plain())
+  if (x.shape->is_plain())
     return false;
   if (overtaking_product_ == x.product
       || shares_.level_with(x.product,
-                            shares_.of(x.product).held + x.shape->size,
+                            shares_.of(x.product).held + x.shape->charge(),
                             shares_.contended_in(x.shape->size))
            <= shares_.rank_of(overtaking_product_, x.shape->size).level)
     return true;
@@ -173,7 +179,12 @@ bool dispatcher::reserves_at_once(const queued_task& task) const {
   auto has_some = [&, by = x.shape->size.scarcest()](const profile* y) {
     auto& free = y->free[static_cast<size_t>(by)];
     return !free.empty() && (*free.begin())->room.idle[by] > 0
-           && best_site(task, {*free.begin()}).second != unknown_time;
+           && rate_site(timeline_of(**free.begin()), (*free.begin())->news.line,
+                        {0, x.shape->size, x.product, task.at.priority,
+                         !x.shape->is_preemptible},
+                        0)
+                  .start
+                != unknown_time;
   };
   return std::ranges::none_of(round_.blocked, is_rival)
          && std::ranges::any_of(x.shape->matching, has_some);
@@ -204,7 +215,7 @@ void dispatcher::set_time(std::chrono::milliseconds now) {
 }
 
 void dispatcher::restart_stuck_limits(task_reservation& x) const {
-  auto slots = workers_.size() * x.on->offered.total.slots;
+  auto slots = workers_.size() * x.on.front()->offered.total.slots;
   x.until
     = starts_ + ((stuck_start_factor * slots) << x.task.queue->shape->stuck);
   x.since = now_;
@@ -226,8 +237,9 @@ bool dispatcher::is_stuck(task_reservation& x) const {
 
 bool dispatcher::is_obsolete(queue_reader& queue, task_reservation& x) {
   auto& from = *x.task.queue;
-  if (!may_reserve_on(*from.shape, *x.on) || !is_queued(queue, x.task)
-      || !head_of(queue, from))
+  if (!std::ranges::all_of(
+        x.on, [&](auto* w) { return may_reserve_on(*from.shape, *w); })
+      || !is_queued(queue, x.task) || !head_of(queue, from))
     return true;
   auto is_late = quotas_free_at(queue, from) > std::max(start_of(x), now_);
   return time_held(x.late_since, is_late, now_) >= max_quota_delay;
@@ -240,8 +252,6 @@ void dispatcher::reconcile_reservations(queue_reader& queue) {
        i != reservations_.end() && i->first <= last;) {
     auto& x = (i++)->second;
     auto task = x.task;
-    auto& shape = *task.queue->shape;
-    auto* was = x.on;
     if (in_flight(task.id()))
       continue;
     if (is_obsolete(queue, x)) {
@@ -249,46 +259,72 @@ void dispatcher::reconcile_reservations(queue_reader& queue) {
     } else if (auto head = head_of(queue, *task.queue);
                head && head->at < task.at) {
       // A task with the same needs has entered the line before it.
+      auto was = x.on;
       end_reservation(x);
-      begin_reservation(*head, *was);
+      begin_reservation(*head, was);
     } else if (is_stuck(x)) {
-      end_reservation(x);
-      shape.stuck = std::min(shape.stuck + 1, max_stuck_doublings);
-      if (auto* next = sites_for(shape, was->key, 1).at(0); next != was) {
-        begin_reservation(task, *next);
-      } else {
-        was->rests_until = now_ + dispatching::stuck_reservation_pause;
-        was->preempted_for = nullptr;
-      }
+      move_stuck(x);
     } else {
       move_if_earlier(x, changed);
     }
   }
+  for (auto& [number, x] : reservations_)
+    if (x.on.size() > 1)
+      update_gang_start(x);
 }
 
 // -- choice of the worker -----------------------------------------------------
 
-void dispatcher::move_if_earlier(const task_reservation& x,
+void dispatcher::move_stuck(task_reservation& x) {
+  auto task = x.task;
+  auto was = x.on;
+  auto& shape = *task.queue->shape;
+  auto sites
+    = sites_for(shape, was.front()->key, shape.nodes > 1 ? SIZE_MAX : 1);
+  // A gang stays on the workers that are free.
+  std::erase_if(sites, [&](auto* w) {
+    return x.is_on(w)
+           && (shape.nodes == 1 || !w->unused.idle.covers(shape.size));
+  });
+  end_reservation(x);
+  shape.stuck = std::min(shape.stuck + 1, max_stuck_doublings);
+  if (auto next = best_sites(task, sites).on; !next.empty())
+    return begin_reservation(task, next);
+  for (auto* site : was) {
+    site->rests_until = now_ + dispatching::stuck_reservation_pause;
+    site->preempted_for = nullptr;
+  }
+}
+
+void dispatcher::move_if_earlier(task_reservation& x,
                                  const std::set<worker_key>& changed) {
   auto task = x.task;
   auto& shape = *task.queue->shape;
-  std::vector<worker_state*> sites;
+  worker_list sites;
   // The start may have become later, for example by a raised limit.
-  if (changed.contains(x.on->key))
-    sites = sites_for(shape, x.on->key, reservation_candidates);
+  if (std::ranges::any_of(x.on,
+                          [&](auto* w) { return changed.contains(w->key); }))
+    sites = sites_for(shape, x.on.front()->key, candidates_for(shape));
   for (auto& key : changed)
     if (auto i = workers_.find(key);
         i != workers_.end() && may_reserve_on(shape, i->second))
       sites.push_back(&i->second);
   std::erase_if(sites,
-                [&](auto* y) { return y == x.on || now_ < y->rests_until; });
-  if (auto [best, start] = best_site(task, sites); start < start_of(x)) {
+                [&](auto* y) { return x.is_on(y) || now_ < y->rests_until; });
+  if (sites.empty())
+    return;
+  if (shape.nodes > 1) {
+    sites.insert(sites.begin(), x.on.begin(), x.on.end());
+    if (auto best = best_sites(task, sites);
+        best.is_better_than(best_sites(task, x.on)))
+      set_sites(x, best.on);
+  } else if (auto best = best_sites(task, sites); best.start < start_of(x)) {
     end_reservation(x);
-    begin_reservation(task, *best);
+    begin_reservation(task, best.on);
   }
 }
 
-std::vector<dispatcher::worker_state*>
+dispatcher::worker_list
 dispatcher::sites_for(const task_shape& x, const worker_key& after, size_t n) {
   std::vector<worker_state*> out;
   auto i = workers_.upper_bound(after);
@@ -301,46 +337,91 @@ dispatcher::sites_for(const task_shape& x, const worker_key& after, size_t n) {
   return out;
 }
 
-std::pair<dispatcher::worker_state*, dispatcher::ms>
-dispatcher::best_site(const queued_task& task,
-                      const std::vector<worker_state*>& sites) const {
-  std::vector<reservation_site> rated;
-  for (auto* x : sites) {
-    rated.push_back(rate_site(timeline_of(*x), x->news.line,
-                              saving_for(task, 0), rated.size()));
-    // The worker takes no tasks, for example because its disk is failing.
-    if (x->offered.free == 0 && x->offered.idle.slots > 0
-        && rated.back().start <= now_)
-      rated.back().start = unknown_time;
+dispatcher::site_choice dispatcher::best_sites(const queued_task& task,
+                                               const worker_list& sites) {
+  auto nodes = task.queue->shape->nodes;
+  auto wanted = saving_for(task);
+  site_choice out;
+  for (auto& group :
+       nodes > 1 ? by_network(sites) : std::array{sites, worker_list{}}) {
+    std::vector<reservation_site> rated;
+    for (auto* x : group) {
+      rated.push_back(
+        rate_site(timeline_of(*x), x->news.line, wanted, rated.size()));
+      // The worker takes no tasks, for example because its disk is failing.
+      if (x->offered.free == 0 && x->offered.idle.slots > 0
+          && rated.back().start <= now_)
+        rated.back().start = unknown_time;
+    }
+    site_choice best;
+    for (auto& x : choose_sites(std::move(rated), nodes)) {
+      best.on.push_back(group[x.index]);
+      best.start = x.start;
+      best.unknown += x.start == unknown_time ? 1 : 0;
+    }
+    if (best.is_better_than(out))
+      out = std::move(best);
   }
-  auto chosen = choose_sites(std::move(rated), 1);
-  if (chosen.empty())
-    return {nullptr, unknown_time};
-  return {sites[chosen[0].index], chosen[0].start};
+  return out;
 }
 
 // -- bookkeeping --------------------------------------------------------------
 
-void dispatcher::begin_reservation(const queued_task& task, worker_state& on) {
-  auto number = task.queue->shape->reservation = ++last_number_;
+saving dispatcher::saving_for(const queued_task& task) {
+  auto& shape = *task.queue->shape;
+  if (auto* own = reservation_of(task))
+    return own->what;
+  saving out{0, shape.size, task.queue->product, task.at.priority,
+             !shape.is_preemptible};
+  if (shape.nodes > 1)
+    out.stamp = shape.last_gang.first == task.id() ? shape.last_gang.second
+                                                   : last_stamp_ + 1;
+  return out;
+}
+
+void dispatcher::begin_reservation(const queued_task& task,
+                                   const worker_list& on) {
+  auto& shape = *task.queue->shape;
+  auto what = saving_for(task);
+  what.number = shape.reservation = ++last_number_;
+  shape.last_gang = {task.id(), what.stamp};
+  last_stamp_ = std::max(last_stamp_, what.stamp);
   // Without its traits, which a user may change while it waits.
-  auto& x = reservations_[number]
-    = {{task.queue, task.at}, &on, saving_for(task, number)};
+  auto& x = reservations_[what.number] = {{task.queue, task.at}, {}, what};
+  set_sites(x, on);
   restart_stuck_limits(x);
-  auto line = on.news.line;
-  line.push_back(x.what);
-  set_line(on, std::move(line));
-  workers_to_notify_.insert(on.key);
+}
+
+void dispatcher::set_sites(task_reservation& x, const worker_list& on) {
+  const std::set<worker_state*> before{x.on.begin(), x.on.end()};
+  const std::set<worker_state*> after{on.begin(), on.end()};
+  for (auto* site : std::exchange(x.on, on)) {
+    if (after.contains(site))
+      continue;
+    auto line = site->news.line;
+    std::erase(line, x.what);
+    set_line(*site, std::move(line));
+    x.confirmed.erase(site);
+    if (std::ranges::count(site->served, x.what) == 0)
+      workers_to_notify_.insert(site->key);
+    round_.has_released = true;
+  }
+  for (auto* site : on) {
+    if (before.contains(site))
+      continue;
+    auto line = site->news.line;
+    line.insert(place_in_line(line, x.what), x.what);
+    set_line(*site, std::move(line));
+    workers_to_notify_.insert(site->key);
+  }
+  if (on.size() > 1)
+    update_gang_start(x);
 }
 
 void dispatcher::end_reservation(const task_reservation& x) {
-  auto line = x.on->news.line;
-  std::erase(line, x.what);
-  set_line(*x.on, std::move(line));
-  if (std::ranges::count(x.on->served, x.what) == 0)
-    workers_to_notify_.insert(x.on->key);
-  round_.has_released = true;
-  reservations_.erase(std::exchange(x.task.queue->shape->reservation, 0));
+  auto number = std::exchange(x.task.queue->shape->reservation, 0);
+  set_sites(reservations_.at(number), {});
+  reservations_.erase(number);
 }
 
 void dispatcher::set_line(worker_state& x, std::vector<saving> line) {

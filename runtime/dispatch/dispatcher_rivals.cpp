@@ -57,6 +57,8 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     item.set_kind(x.shape->kind);
     item.mutable_labels()->Add(x.shape->labels.begin(), x.shape->labels.end());
     *item.mutable_size() = to_room(x.shape->size);
+    if (x.shape->nodes > 1)
+      item.set_nodes(x.shape->nodes);
     item.set_priority(first->at.priority);
     item.set_binding(first->at.binding);
     item.set_sequence(first->at.sequence);
@@ -83,7 +85,7 @@ void dispatcher::hear(const proto::Demand& x) {
     if (number == 0)
       classes_[number = next_foreign_class_++].shape
         = &shape_of(item.kind(), {item.labels().begin(), item.labels().end()},
-                    from_room(item.size()), x.group());
+                    from_room(item.size()), item.nodes(), x.group());
     item.set_task_class(number);
     note_demand(item);
     // Queue the demand behind this shard's tasks of that product and priority.
@@ -133,7 +135,8 @@ void dispatcher::note_demand(const proto::Demand::Item& x) {
 
 void dispatcher::serve_foreign(const queued_task& task) {
   auto& x = *task.queue->shape;
-  auto* worker = best_worker(x, x.is_packed());
+  // Only its reservation keeps workers for a gang.
+  auto* worker = x.nodes > 1 ? nullptr : best_worker(x, x.is_packed());
   // Without a task of this shard in line, nothing could take the capacity.
   if (worker && std::ranges::any_of(line_.turns(), [](auto& y) {
         return !y.second->is_foreign;

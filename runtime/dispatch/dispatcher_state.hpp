@@ -9,6 +9,7 @@
 #include "runtime/dispatch/waiting_state.hpp"
 #include "runtime/task/worker_key.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstdint>
@@ -17,6 +18,7 @@
 #include <set>
 #include <span>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -39,10 +41,18 @@ inline constexpr auto stuck_reservation_pause = std::chrono::seconds{3};
 
 struct worker_state;
 
-/// The reservation of one of this shard's tasks on a worker.
+using worker_list = std::vector<worker_state*>;
+
+/// The reservation of one of this shard's tasks.
 struct task_reservation {
+  bool is_on(const worker_state* x) const {
+    return std::ranges::count(on, x) > 0;
+  }
+
   queued_task task;
-  worker_state* on = nullptr;
+
+  /// One worker, or one for each rank of a gang.
+  worker_list on;
   saving what;
   /// Value of `dispatcher::starts_` at which the reservation counts as stuck.
   uint64_t until = 0;
@@ -52,6 +62,26 @@ struct task_reservation {
   std::optional<std::chrono::milliseconds> due_since{};
   /// Since when a pool or a cap would make the task miss its start time.
   std::optional<std::chrono::milliseconds> late_since{};
+
+  /// For a gang: the workers that have reported its place in their line.
+  std::set<const worker_state*> confirmed{};
+};
+
+/// The workers on which a task is certain to fit first, and when.
+struct site_choice {
+  /// Empty if there are too few.
+  worker_list on;
+
+  std::chrono::milliseconds start = unknown_time;
+
+  /// Number of these workers for which that time is unknown.
+  size_t unknown = 0;
+
+  bool is_better_than(const site_choice& x) const {
+    return !on.empty()
+           && (x.on.empty()
+               || std::tie(start, unknown) < std::tie(x.start, x.unknown));
+  }
 };
 
 /// Where a task can start at once.
@@ -61,6 +91,9 @@ struct placement {
   /// The task takes resources that are reserved, for it or for another task.
   bool is_reserved = false;
   bool fills_gap = false;
+
+  /// For a gang: the workers of the ranks after rank 0.
+  worker_list others{};
 };
 
 /// Why a pool or a cap does not admit a task.
@@ -92,6 +125,9 @@ struct profile {
   std::vector<std::string> kinds;
   std::vector<std::string> labels;
   size_t workers = 0;
+
+  /// Other machines cannot reach these workers.
+  bool is_loopback = false;
   /// Workers with a free slot, ordered by each resource.
   std::array<worker_order, all_resources.size()> free{
     worker_order{most_free{resource::slots}},
@@ -225,6 +261,9 @@ struct flight {
   /// The task's new class and position, if a user has changed them since the
   /// pick.
   std::optional<std::pair<uint32_t, queue_position>> moved_to{};
+
+  /// See `dispatcher::pick`.
+  std::vector<worker_key> others{};
 };
 
 } // namespace coppice::dispatching

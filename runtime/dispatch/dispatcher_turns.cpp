@@ -133,7 +133,7 @@ void dispatcher::refresh_line(queue_reader& queue) {
       continue;
     // No task of the product can overtake the first of a single plain queue.
     if (x->own.size() + x->foreign.size() + x->full_pools.size() > 1
-        || !x->ready_lanes.begin()->second->shape->size.is_plain())
+        || !x->ready_lanes.begin()->second->shape->is_plain())
       observe_first(queue, *x);
     for (auto& [shape, y] : x->ready_lanes)
       line_.resume(*y);

@@ -112,6 +112,7 @@ dispatcher::profile* dispatcher::join_profile(std::vector<std::string> kinds,
     return &x;
   x.kinds = std::move(kinds);
   x.labels = std::move(labels);
+  x.is_loopback = std::ranges::count(x.labels, loopback_label) > 0;
   for (auto& [key, c] : shapes_) {
     if (!c.matches(x.kinds, x.labels))
       continue;
@@ -203,11 +204,13 @@ bool dispatcher::may_reserve_on(const task_shape& x,
 }
 
 bool dispatcher::is_runnable(task_shape& x) const {
-  if (x.size.is_plain() || x.matching.empty())
+  if (x.is_plain() || x.matching.empty())
     return !x.matching.empty();
   auto suits = [&](auto& y) { return may_reserve_on(x, y.second); };
   if (!x.is_runnable || x.is_runnable->second != capacity_version_)
-    x.is_runnable = {std::ranges::any_of(workers_, suits), capacity_version_};
+    x.is_runnable = {x.nodes > 1 ? count_sites(x) >= x.nodes
+                                 : std::ranges::any_of(workers_, suits),
+                     capacity_version_};
   return x.is_runnable->first;
 }
 

@@ -7,7 +7,15 @@
 
 namespace coppice {
 
-void write_savings(const std::vector<saving>& xs, reservation_list& out) {
+namespace {
+
+/// Wild values must not overflow a sum.
+constexpr std::chrono::milliseconds max_span = std::chrono::years{100};
+
+} // namespace
+
+void write_savings(const std::vector<saving>& xs, reservation_list& out,
+                   std::chrono::milliseconds now) {
   for (auto& x : xs) {
     auto& to = *out.Add();
     to.set_number(x.number);
@@ -18,10 +26,21 @@ void write_savings(const std::vector<saving>& xs, reservation_list& out) {
     to.set_priority(x.priority);
     to.set_admits_fillers(x.admits_fillers);
     to.set_is_bid(x.is_bid);
+    to.set_stamp(x.stamp);
+    to.set_starts_in_ms(x.not_before == unknown_time
+                          ? -1
+                          : (std::max(x.not_before, now) - now).count());
   }
 }
 
-std::vector<saving> read_reservations(const reservation_list& xs) {
+std::vector<saving> read_reservations(const reservation_list& xs,
+                                      std::chrono::milliseconds now) {
+  auto start_of = [&](const proto::Saving& x) {
+    const std::chrono::milliseconds left{x.starts_in_ms()};
+    return left.count() == 0  ? left
+           : left.count() < 0 ? unknown_time
+                              : now + std::min(left, max_span);
+  };
   std::vector<saving> out;
   for (auto& x : xs)
     out.push_back({x.number(),
@@ -29,12 +48,14 @@ std::vector<saving> read_reservations(const reservation_list& xs) {
                    x.product(),
                    x.priority(),
                    x.admits_fillers(),
-                   x.is_bid()});
+                   x.is_bid(),
+                   x.stamp(),
+                   start_of(x)});
   return out;
 }
 
 void write_offer(const slot_offer& slots, const saving_news& news,
-                 proto::Pull& out) {
+                 proto::Pull& out, std::chrono::milliseconds now) {
   out.set_free(slots.free);
   out.set_idle(slots.idle.slots);
   out.set_slots(slots.total.slots);
@@ -42,7 +63,7 @@ void write_offer(const slot_offer& slots, const saving_news& news,
   out.set_ram_mib(slots.total.ram_mib);
   out.set_idle_gpus(slots.idle.gpus);
   out.set_gpus(slots.total.gpus);
-  write_savings(news.line, *out.mutable_savings());
+  write_savings(news.line, *out.mutable_savings(), now);
   out.set_starts(news.starts);
   out.set_is_shared(news.is_shared);
 }
@@ -57,8 +78,9 @@ slot_offer read_offer(const proto::Pull& x) {
   return out;
 }
 
-saving_news read_saving_news(const proto::Pull& x) {
-  return {read_reservations(x.savings()), x.starts(), x.is_shared()};
+saving_news read_saving_news(const proto::Pull& x,
+                             std::chrono::milliseconds now) {
+  return {read_reservations(x.savings(), now), x.starts(), x.is_shared()};
 }
 
 void write_holdings(const holdings& xs, proto::Pull& out) {
@@ -97,8 +119,6 @@ std::optional<running_report> read_running(const proto::Pull& x,
   using std::chrono::milliseconds;
   if (!x.has_running())
     return std::nullopt;
-  // Wild values must not overflow a sum.
-  constexpr milliseconds max_span = std::chrono::years{100};
   running_report out;
   out.stop_timeout = std::clamp(milliseconds{x.running().stop_timeout_ms()},
                                 milliseconds{0}, max_span);

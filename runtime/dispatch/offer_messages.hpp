@@ -19,18 +19,22 @@ namespace coppice {
 
 using reservation_list = google::protobuf::RepeatedPtrField<proto::Saving>;
 
-/// Appends the reservations *xs* to *out*.
-void write_savings(const std::vector<saving>& xs, reservation_list& out);
+/// Appends the reservations *xs* to *out*. Here and below, times are sent as
+/// durations from *now*, because the clocks of nodes differ.
+void write_savings(const std::vector<saving>& xs, reservation_list& out,
+                   std::chrono::milliseconds now);
 
-std::vector<saving> read_reservations(const reservation_list& xs);
+std::vector<saving> read_reservations(const reservation_list& xs,
+                                      std::chrono::milliseconds now);
 
 void write_offer(const slot_offer& slots, const saving_news& news,
-                 proto::Pull& out);
+                 proto::Pull& out, std::chrono::milliseconds now);
 
 slot_offer read_offer(const proto::Pull& x);
 
 /// Returns what a worker's pull reports about its reservations.
-saving_news read_saving_news(const proto::Pull& x);
+saving_news read_saving_news(const proto::Pull& x,
+                             std::chrono::milliseconds now);
 
 /// Adds the resources that each product holds to a worker's pull.
 void write_holdings(const holdings& xs, proto::Pull& out);
@@ -38,8 +42,7 @@ void write_holdings(const holdings& xs, proto::Pull& out);
 /// Returns the resources that each product holds, according to a worker's pull.
 holdings read_holdings(const proto::Pull& x);
 
-/// Adds the running attempts to a pull. Their ends become durations from *now*,
-/// because the clocks of nodes differ.
+/// Adds the running attempts to a pull.
 void write_running(const running_report& x, std::chrono::milliseconds now,
                    proto::Pull& out);
 

@@ -41,6 +41,9 @@ struct leased_task {
   /// Time since its lease was granted.
   std::chrono::milliseconds age{0};
   task_traits traits{};
+
+  /// It is a rank of a gang other than rank 0, and so counts in no pool.
+  bool is_later_rank = false;
 };
 
 /// Reads the durable queue. Implemented over the tables of a shard.

@@ -4,6 +4,7 @@
 #include "runtime/dispatch/reservation_plan.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace coppice {
 
@@ -61,17 +62,19 @@ plan_reservations(const timeline& x, std::span<const saving> line,
     needed += y.size;
     if (y.is_bid) {
       unclaimed = unclaimed.less(y.size);
-      out.push_back({y, x.now, unclaimed});
+      out.push_back({y, x.now, unclaimed, x.now});
       continue;
     }
     auto& future = y.admits_fillers ? cleared : x;
-    auto start = std::max(future.earliest_fit(needed), not_before);
+    auto fits_at = std::max(future.earliest_fit(needed), not_before);
+    auto start = std::max(fits_at, y.not_before);
     if (start <= x.now)
       unclaimed = unclaimed.less(y.size);
     out.push_back({y, start,
                    start == unknown_time
                      ? spare_without_start(future, line.first(out.size() + 1))
-                     : future.free_at(start).less(needed)});
+                     : future.free_at(start).less(needed),
+                   fits_at});
   }
   return out;
 }
@@ -106,7 +109,8 @@ std::vector<task_id> fillers_to_preempt(const timeline& x,
   auto attainable = x.without_fillers().idle();
   resources needed;
   for (auto& y : line)
-    if (y.admits_fillers && attainable.covers(needed + y.size))
+    if (y.admits_fillers && y.not_before <= x.now
+        && attainable.covers(needed + y.size))
       needed += y.size;
   // The oldest tasks stay, as far as the rest of the resources allows.
   auto spare = attainable.less(needed);
@@ -126,6 +130,10 @@ std::vector<task_id> fillers_to_preempt(const timeline& x,
 
 reservation_site rate_site(const timeline& x, std::vector<saving> line,
                            const saving& wanted, size_t index) {
+  auto own = std::ranges::find(std::as_const(line), wanted);
+  line.erase(
+    wanted.number != 0 && own != line.end() ? own : place_in_line(line, wanted),
+    line.end());
   auto idle = x.idle();
   for (auto& y : line)
     idle = free_beside_reservation(idle, y.size);
@@ -134,7 +142,7 @@ reservation_site rate_site(const timeline& x, std::vector<saving> line,
     if (wanted.size[what] > 0)
       shortfall += wanted.size.less(idle)[what] * 1'000 / wanted.size[what];
   line.push_back(wanted);
-  return {plan_reservations(x, line).back().start,
+  return {plan_reservations(x, line).back().fits_at,
           wanted.size.gpus == 0 && x.capacity.gpus > 0, shortfall, line.size(),
           index};
 }

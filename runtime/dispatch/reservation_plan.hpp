@@ -47,6 +47,9 @@ struct planned_reservation {
   std::chrono::milliseconds start = unknown_time;
   /// What other tasks may take for any length of time.
   resources spare;
+
+  /// Like *start*, but regardless of the other workers of a gang.
+  std::chrono::milliseconds fits_at = unknown_time;
 };
 
 /// Plans the reservations in *line*, each of which waits for those before it.
@@ -94,7 +97,8 @@ struct reservation_site {
   auto operator<=>(const reservation_site&) const = default;
 };
 
-/// Rates a worker for a reservation *wanted* at the end of its *line*.
+/// Rates a worker for a reservation *wanted* that is in its *line*, or joins
+/// it.
 reservation_site rate_site(const timeline& x, std::vector<saving> line,
                            const saving& wanted, size_t index);
 

@@ -5,7 +5,10 @@
 
 #include "runtime/task/resources.hpp"
 
+#include <algorithm>
+#include <chrono>
 #include <cstdint>
+#include <tuple>
 #include <vector>
 
 namespace coppice {
@@ -24,8 +27,38 @@ struct saving {
   /// The task does not wait: its leader asks to start it at once.
   bool is_bid = false;
 
-  bool operator==(const saving&) const = default;
+  /// Only for a gang. Gangs are in the order of their stamps on every worker,
+  /// so that no two of them wait for each other.
+  uint64_t stamp = 0;
+
+  /// When the other workers of a gang are free; the maximum if that is unknown.
+  std::chrono::milliseconds not_before{0};
+
+  /// Returns whether any single slot will do.
+  bool is_plain() const {
+    return size.is_plain() && stamp == 0;
+  }
+
+  /// Ignores *not_before*, which changes while a reservation lasts.
+  bool operator==(const saving& x) const {
+    return std::tie(number, size, product, priority, admits_fillers, is_bid,
+                    stamp)
+           == std::tie(x.number, x.size, x.product, x.priority,
+                       x.admits_fillers, x.is_bid, x.stamp);
+  }
 };
+
+/// Returns whether the start of a gang has moved enough to be worth a message.
+inline bool is_other_start(std::chrono::milliseconds x,
+                           std::chrono::milliseconds y) {
+  return x != y && std::max(x, y) - std::min(x, y) > std::chrono::seconds{1};
+}
+
+/// Returns where a new reservation joins *line*.
+inline auto place_in_line(const std::vector<saving>& line, const saving& x) {
+  return std::ranges::find_if(
+    line, [&](auto& y) { return x.stamp != 0 && y.stamp > x.stamp; });
+}
 
 /// Returns the part of *idle* that other tasks may use despite a reservation of
 /// *size*. A reservation collects GPUs first, then memory, then slots: a task
@@ -46,6 +79,9 @@ struct saving_news {
   uint64_t starts = 0;
   /// Whether the worker also serves other shards.
   bool is_shared = false;
+
+  /// Grows whenever the start of a gang in *line* changes.
+  uint64_t moved_starts = 0;
 };
 
 } // namespace coppice

@@ -31,6 +31,7 @@ struct slot_pool::machine {
   /// The reservations of all shards, oldest first.
   std::vector<entry> line;
   uint64_t starts = 0;
+  uint64_t moved_starts = 0;
   uint32_t users = 0;
 };
 
@@ -162,12 +163,27 @@ bool slot_pool::save(uint32_t shard, const std::vector<saving>& xs) {
   std::lock_guard guard{machine_->mutex};
   auto& line = machine_->line;
   auto fresh = xs;
+  auto moves_before = machine_->moved_starts;
+  for (auto& x : line)
+    if (auto same = std::ranges::find(xs, x.what);
+        x.pool == this && x.shard == shard && same != xs.end()
+        && is_other_start(x.what.not_before, same->not_before)) {
+      x.what.not_before = same->not_before;
+      ++machine_->moved_starts;
+    }
   auto dropped = std::erase_if(line, [&](auto& x) {
     return x.pool == this && x.shard == shard && std::erase(fresh, x.what) == 0;
   });
   for (auto& x : fresh)
-    line.push_back({this, shard, x});
-  return dropped > 0 || !fresh.empty();
+    line.insert(std::ranges::find_if(line,
+                                     [&](auto& y) {
+                                       return x.stamp != 0
+                                              && std::tie(y.what.stamp, y.shard)
+                                                   > std::tie(x.stamp, shard);
+                                     }),
+                {this, shard, x});
+  return dropped > 0 || !fresh.empty()
+         || machine_->moved_starts != moves_before;
 }
 
 // -- properties ---------------------------------------------------------------
@@ -191,7 +207,8 @@ slot_offer slot_pool::share(holdings* held, bool is_active) const {
 
 saving_news slot_pool::news_for(uint32_t shard) const {
   std::lock_guard guard{machine_->mutex};
-  saving_news out{{}, machine_->starts, machine_->users > 1};
+  saving_news out{
+    {}, machine_->starts, machine_->users > 1, machine_->moved_starts};
   for (auto [pool, owner, what] : machine_->line) {
     if (pool != this || owner != shard)
       what.number = 0;

@@ -96,7 +96,8 @@ public:
     is_closed_ = true;
   }
 
-  /// Replaces the reservations of a shard. New ones go to the end of the queue.
+  /// Replaces the reservations of a shard. New ones go to the end of the queue,
+  /// except that gangs are ordered by stamp and shard.
   /// @returns Whether anything has changed.
   bool save(uint32_t shard, const std::vector<saving>& xs);
 

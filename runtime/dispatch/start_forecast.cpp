@@ -29,6 +29,13 @@ std::string describe_span(std::chrono::milliseconds x) {
   return format_duration(std::chrono::ceil<std::chrono::seconds>(x));
 }
 
+std::string names_of(const dispatching::worker_list& xs) {
+  std::string out;
+  for (auto* x : xs)
+    out += (out.empty() ? "" : ",") + x->key.node;
+  return out;
+}
+
 std::string describe_held(const resources& x) {
   return x.slots == 0 ? "nothing" : to_string(x);
 }
@@ -78,15 +85,16 @@ start_forecast dispatcher::forecast(queue_reader& queue, uint32_t product,
   auto* own = reservation_of(task);
   if (!own && !is_first_in_line(queue, task))
     return out;
-  auto [worker, start]
-    = own ? std::pair{own->on, start_of(*own)}
-          : best_site(task, sites_for(*task.queue->shape, {}, workers_.size()));
-  start = std::max(start, quotas_free_at(queue, *task.queue));
+  auto best
+    = own
+        ? site_choice{own->on, start_of(*own)}
+        : best_sites(task, sites_for(*task.queue->shape, {}, workers_.size()));
+  auto start = std::max(best.start, quotas_free_at(queue, *task.queue));
   out.is_reserved = own != nullptr;
   if (start != unknown_time)
     out.starts_in = start - now_;
   if (own || out.starts_in)
-    out.node = worker->key.node;
+    out.node = names_of(best.on);
   return out;
 }
 
@@ -150,7 +158,7 @@ std::vector<std::string> dispatcher::describe_reservations() const {
   for (auto& [number, x] : reservations_)
     out.push_back(
       "task " + to_string(x.task.id()) + " reserves " + to_string(x.what.size)
-      + " on " + x.on->key.node
+      + " on " + names_of(x.on)
       + (start_of(x) == unknown_time
            ? ""
            : ", and starts in "

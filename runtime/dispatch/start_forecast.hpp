@@ -20,7 +20,7 @@ struct start_forecast {
   /// earlier task.
   bool yields_quota = false;
   /// If the task is first in line: the node on which it is certain to fit
-  /// first.
+  /// first. For a gang, several that are separated by commas.
   std::string node;
   /// The task has a reservation on that node.
   bool is_reserved = false;

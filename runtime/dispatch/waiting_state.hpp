@@ -81,7 +81,12 @@ struct task_shape {
 
   /// Returns what one task adds to its product's allocation.
   resources charge() const {
-    return is_private_queue ? resources{} : size;
+    return is_private_queue ? resources{} : size * nodes;
+  }
+
+  /// Returns whether a task takes a single slot on a single worker.
+  bool is_plain() const {
+    return size.is_plain() && nodes == 1;
   }
 
   /// Returns whether its tasks go to the fullest worker on which they fit.
@@ -91,7 +96,9 @@ struct task_shape {
 
   uint32_t number = 0;
   std::string kind;
+  /// What a task takes on each of its *nodes*. With several, it is a gang.
   resources size;
+  uint32_t nodes = 1;
   std::vector<std::string> labels;
   std::vector<label_rule> rules;
   /// Rule that could not be parsed, so no node meets it.
@@ -117,6 +124,10 @@ struct task_shape {
   uint64_t reservation = 0;
   /// How often a reservation got stuck since a task of the shape last started.
   uint32_t stuck = 0;
+
+  /// The gang that last had a reservation, and its stamp. It keeps that if a
+  /// worker refuses it.
+  std::pair<task_id, uint64_t> last_gang{};
 };
 
 struct class_state {

@@ -66,6 +66,24 @@ std::string describe_no_capacity(const why_waiting& x) {
            : out + "; " + x.reserved_on + " is reserving resources for it";
 }
 
+std::string describe_gang(const why_waiting& x) {
+  auto out = "it needs " + std::to_string(x.nodes) + " nodes with "
+             + to_string(x.size) + " each; ";
+  auto count = std::to_string(x.available_nodes);
+  auto is_one = x.available_nodes == 1;
+  if (x.why == why_waiting::cause::too_few_free)
+    return out + count + (is_one ? " has" : " have") + " that free"
+           + (x.is_behind
+                ? ", but a task that has waited longer has reserved some"
+                : "");
+  return out + "only " + count + (is_one ? " is" : " are")
+         + " suitable and connected"
+         + (x.has_two_networks
+              ? ", because workers with a loopback address cannot join others; "
+                "set their node.advertise"
+              : "");
+}
+
 /// Pairs of a node's name and its total or free resources.
 using node_amounts = std::vector<std::pair<const std::string*, resources>>;
 
@@ -115,6 +133,9 @@ std::string to_string(const why_waiting& x) {
              + " has the labels it asks for: " + x.rule;
     case why_waiting::cause::too_heavy:
       return describe_too_large(x);
+    case why_waiting::cause::too_few_nodes:
+    case why_waiting::cause::too_few_free:
+      return describe_gang(x);
     case why_waiting::cause::not_together:
       return describe_no_capacity(x);
     case why_waiting::cause::all_busy:
@@ -158,6 +179,8 @@ why_waiting dispatcher::explain(uint32_t task_class) const {
       = x.bad_rule.empty() ? failing_rule(x.rules, labels) : x.bad_rule;
   } else {
     explain_capacity(x, result);
+    if (x.nodes > 1 && !result.is_stuck())
+      explain_gang(x, result);
   }
   return result;
 }

@@ -24,6 +24,10 @@ struct why_waiting {
     no_such_labels,
     /// Workers match, but none is large enough.
     too_heavy,
+    /// Fewer workers are suitable than a gang has ranks.
+    too_few_nodes,
+    /// Fewer workers have room than a gang has ranks.
+    too_few_free,
     /// Workers match, but none has a free slot.
     all_busy,
     /// Workers are large enough, but none has enough free resources at once.
@@ -42,6 +46,14 @@ struct why_waiting {
   uint64_t free_slots = 0;
   /// What a task of the class takes.
   resources size = 1;
+
+  /// For a gang: the nodes that it needs, and how many are suitable, or with
+  /// `too_few_free` have room.
+  uint32_t nodes = 1;
+  size_t available_nodes = 0;
+
+  /// With `too_few_nodes`: more are suitable, but cannot reach the others.
+  bool has_two_networks = false;
   /// With `too_heavy` or `not_together`: the resource of which no matching
   /// worker has enough in total or free, respectively. Absent if only the
   /// combination of resources is unavailable.
@@ -61,7 +73,7 @@ struct why_waiting {
 
   /// Returns whether none of the connected workers could ever run the class.
   bool is_stuck() const noexcept {
-    return why >= cause::no_worker && why <= cause::too_heavy;
+    return why >= cause::no_worker && why <= cause::too_few_nodes;
   }
 };
 

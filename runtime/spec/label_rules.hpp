@@ -65,6 +65,13 @@ inline constexpr std::string_view private_env_label = "@hides=variables";
 /// Label of the workers that support `--attempt-timeout`, and all of the above.
 inline constexpr std::string_view attempt_timeout_label = "@times=attempts";
 
+/// Label of the workers that support `--nodes`, and all of the above.
+inline constexpr std::string_view runs_ranks_label = "@runs=ranks";
+
+/// Label of the workers that other machines cannot reach. A gang runs only on
+/// these, or only on others.
+inline constexpr std::string_view loopback_label = "@network=loopback";
+
 /// Label of the workers that can give each member a separate uid.
 inline constexpr std::string_view runs_members_label = "@separates=members";
 

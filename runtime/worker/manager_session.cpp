@@ -137,7 +137,8 @@ void manager_session::on_assignments(worker_step& step,
     for (auto& item : x.items())
       runner_.assign(step, item, x.can_adopt());
     if (x.has_savings())
-      runner_.reserve(step, read_reservations(x.savings().items()));
+      runner_.reserve(step,
+                      read_reservations(x.savings().items(), step.now_ms()));
   }
   link_.is_idle &= x.items().empty();
   if (is_connected() && !runner_.awaiting_lease().empty())

@@ -120,10 +120,10 @@ private:
   // -- member types -----------------------------------------------------------
 
   /// The values whose change triggers a new pull: the offered slots, the
-  /// reservations, whether other shards are offered the same slots, and the
-  /// number of the last assignments.
+  /// reservations and their starts, whether other shards are offered the same
+  /// slots, and the number of the last assignments.
   using pull_state
-    = std::tuple<slot_offer, std::vector<saving>, bool, uint64_t>;
+    = std::tuple<slot_offer, std::vector<saving>, uint64_t, bool, uint64_t>;
 
   /// The values whose change triggers a pull only once per keep-alive interval:
   /// the number of starts, and the products that wait for the store.

@@ -174,13 +174,10 @@ void manager_session::send_pull(worker_step& step, bool is_last) {
   auto reserved = runner_.reservations();
   holdings held;
   auto slots = runner_.offer(step, &held);
-  write_offer(slots, reserved, x);
+  write_offer(slots, reserved, x, step.now_ms());
   write_holdings(held, x);
   if (auto running = runner_.running_since(link_.running_version))
-    write_running(*running,
-                  std::chrono::floor<std::chrono::milliseconds>(
-                    step.now.time_since_epoch()),
-                  x);
+    write_running(*running, step.now_ms(), x);
   for (auto [product, were_short] : runner_.take_recent_ends())
     (*x.mutable_ended())[product] = were_short;
   if (auto version = options_.files->version();
@@ -193,8 +190,8 @@ void manager_session::send_pull(worker_step& step, bool is_last) {
   x.set_connection(link_.number);
   x.set_is_last(is_last);
   link_.pulls.sent(is_last);
-  link_.last_pull.emplace(slots, std::move(reserved.line), reserved.is_shared,
-                          x.seen());
+  link_.last_pull.emplace(slots, std::move(reserved.line),
+                          reserved.moved_starts, reserved.is_shared, x.seen());
   pulled_at_ = step.now;
   step.add(worker_actions::send_pull{std::move(x)});
 }
@@ -204,7 +201,8 @@ bool manager_session::is_pull_outdated(const worker_step& step) const {
   return link_.files_version != options_.files->version()
          || link_.last_pull
               != pull_state{runner_.offer(step), std::move(reserved.line),
-                            reserved.is_shared, link_.last_assignments};
+                            reserved.moved_starts, reserved.is_shared,
+                            link_.last_assignments};
 }
 
 } // namespace coppice

@@ -59,6 +59,15 @@ struct start_run {
   proto::Reason stop = proto::REASON_UNSPECIFIED;
   /// See `Assignment`.
   std::string owner{};
+
+  /// Only for a rank of a gang.
+  std::shared_ptr<const proto::RankInfo> rank{};
+};
+
+/// Lets a rank that is ready launch its command.
+struct launch_rank {
+  attempt_key key;
+  proto::GangAddresses addresses;
 };
 
 struct stop_run {
@@ -200,7 +209,8 @@ struct write_log {
 namespace coppice {
 
 using worker_action = std::variant<
-  worker_actions::start_run, worker_actions::stop_run, worker_actions::warn_run,
+  worker_actions::start_run, worker_actions::launch_rank,
+  worker_actions::stop_run, worker_actions::warn_run,
   worker_actions::request_checkpoint, worker_actions::renumber_run,
   worker_actions::sync_folders, worker_actions::confirm_checkpoint,
   worker_actions::release_attempts, worker_actions::schedule_search,
@@ -228,6 +238,12 @@ struct worker_step {
   write_log(log::level severity, fmt::format_string<Ts...> format, Ts&&... xs) {
     add(worker_actions::write_log{
       severity, fmt::format(format, std::forward<Ts>(xs)...)});
+  }
+
+  /// Returns *now* as the slot pool counts time.
+  std::chrono::milliseconds now_ms() const {
+    return std::chrono::floor<std::chrono::milliseconds>(
+      now.time_since_epoch());
   }
 
   time_point now;
