@@ -48,6 +48,8 @@ result<> task_tracker_state::init(task_tracker_options xs,
       book.adopt(key, x.worker, x.limits,
                  total_left(x.limits, x.first_leased_ms), now);
       unconfirmed.add(key, self->clock().now());
+      if (x.gang)
+        gangs.add(*x.gang, key);
       if (x.must_restart)
         orders.add_restart(key);
     }
@@ -76,6 +78,7 @@ void task_tracker_state::propose(proto::Command x, outcome_handler f) {
         mark_ready(ready_after(outcome).items);
         f(outcome);
         schedule_wait_review();
+        review_gangs();
       },
       [f](caf::error& err) {
         proto::Outcome failed;
@@ -125,8 +128,10 @@ void task_tracker_state::note_end(const proposed_end& x,
   auto* held = book.find(x.key);
   end.node = x.reporter.empty() && held ? held->worker.node : x.reporter;
   end.task = x.key.task;
-  // It was being cancelled anyway.
-  end.says = fate.state() == proto::CANCELLED ? node_evidence::nothing : x.says;
+  // It was being stopped anyway.
+  end.says = fate.state() == proto::CANCELLED || fate.follows_other_rank()
+               ? node_evidence::nothing
+               : x.says;
   if (end.says == node_evidence::bad) {
     auto row = store->read([&](const table_view& view, uint64_t) {
       return get_attempt(view, x.key.task, x.key.attempt);
@@ -156,6 +161,7 @@ void task_tracker_state::finished(const attempt_key& key,
   }
   // Repeated or not, the attempt has ended.
   book.erase(key);
+  gangs.on_change(key);
   if (fate.state() == proto::WAITING)
     waits(key.task, fate.due_ms());
 }
@@ -232,6 +238,8 @@ void task_tracker_state::on_granted(granted_leases& xs) {
     book.grant(key, who, x.limits, total_left(x.limits, x.first_leased_ms),
                self->clock().now());
     unconfirmed.add(key, self->clock().now());
+    if (x.gang)
+      gangs.add(*x.gang, key);
     if (self->clock().now() < changes.recent_until)
       follow_change(key, false);
   }
@@ -298,6 +306,7 @@ void task_tracker_state::on_tick() {
   send_orders();
   answer_changes(self->clock().now());
   review_silences();
+  review_gangs();
   give_up_unconfirmed();
   wake();
   // For the ends that nobody announces, such as those of skipped jobs.

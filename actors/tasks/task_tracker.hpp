@@ -12,6 +12,7 @@
 #include "planning/tracking/cluster_info.hpp"
 #include "planning/tracking/due_dates.hpp"
 #include "planning/tracking/end_waits.hpp"
+#include "planning/tracking/gang_watch.hpp"
 #include "planning/tracking/history_sweep.hpp"
 #include "planning/tracking/registration.hpp"
 #include "planning/tracking/silence_watch.hpp"
@@ -232,6 +233,9 @@ struct task_tracker_state {
 
   void send_warnings();
 
+  /// Launches and stops the ranks of gangs, as far as that is due.
+  void review_gangs();
+
   // -- handlers: regenerations (task_tracker_regenerations.cpp) ---------------
 
   proto::Reply regenerate(const proto::RegenerateTaskRequest& x);
@@ -424,6 +428,8 @@ struct task_tracker_state {
   cluster_info cluster;
 
   attempt_orders orders;
+
+  gang_watch gangs;
 
   move_book moves;
 

@@ -35,16 +35,18 @@ bool changes_time_limit(const proto::SpecChange& x) {
          || changes_option(x, "warn_before");
 }
 
-/// Returns the running attempts of a task, or of its pieces.
+/// Returns the running attempts of a task, and of its pieces or ranks.
 std::vector<attempt_key>
 attempts_of(const tables& store, const lease_book& book, const task_id& id) {
   auto row = store.read(
     [&](const table_view& view, uint64_t) { return get_task(view, id); });
   if (!row || !row.value() || row.value()->job().flow())
     return {};
-  auto ids
-    = row.value()->has_job() ? parts_of(id, *row.value()) : id_range{id, 1};
-  return book.held_between(ids.first, ids.last());
+  auto out = book.held_between(id, id);
+  if (auto parts = parts_of(id, *row.value()); parts.count > 0)
+    std::ranges::copy(book.held_between(parts.first, parts.last()),
+                      std::back_inserter(out));
+  return out;
 }
 
 void add_delivery_notes(const attempt_orders::delivery& x,

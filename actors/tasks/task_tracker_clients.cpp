@@ -146,6 +146,8 @@ task_amendment task_tracker_state::live_amendment() const {
     merge_live(book.find({id, task.attempt()}), task);
     if (auto left = book.time_left({id, task.attempt()}, self->clock().now()))
       task.set_deadline_ms(wall_clock_ms() + left->count());
+    if (task.has_gang())
+      merge_live_ranks(book, task);
     auto& parts = task.has_jobs() ? task.jobs() : task.pieces();
     if (parts.running() == 0 || has_ended(task.state()))
       return;
@@ -187,6 +189,9 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       if (auto line
           = silences.explain({id.value(), task.value().attempt()}, book))
         out.add_lines(std::move(*line));
+      for (auto& line :
+           gangs.explain(view, book, {id.value(), task.value().attempt()}))
+        out.add_lines(std::move(line));
       if (auto line = explain_node_wait(view, task.value()); !line.empty())
         out.add_lines(std::move(line));
       for (auto& line : explain_run(view, task.value()))

@@ -8,6 +8,7 @@
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/formats.hpp"
@@ -64,6 +65,9 @@ result<> task_tracker_state::may_regenerate(const table_view& view,
     return refuse(get_task(view, key.task).value_or(proto::TaskRow{}).has_job()
                     ? "name one of its pieces or jobs"
                     : "it is not running");
+  if (auto why = why_not_for_rank(
+        key.task, get_task(view, key.task).value_or(proto::TaskRow{})))
+    return *why;
   if (!resumes(spec.exec()) && !get_checkpoint(view, key.task))
     return refuse("it has neither --resume nor a checkpoint, so it would start "
                   "from scratch");

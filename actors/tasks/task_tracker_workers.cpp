@@ -92,9 +92,12 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
         now, w->format >= lasting_changes_format);
     book.transfers(key, report.transfer(), now);
     book.details(key, report);
+    if (report.has_rank())
+      gangs.on_report(key, report.rank());
     if (report.has_progress())
       book.progress(key, std::move(*report.mutable_progress()), now);
   }
+  review_gangs();
   for (auto& limit : x.confirmed())
     orders.confirm(limit);
   if (x.confirmed_size() > 0)
@@ -189,7 +192,10 @@ task_tracker_state::on_load(const proto::LoadCheckpoint& x) {
   auto task = from_ref(x.ref().task());
   checkpoint_name which{x.head().attempt(), x.head().version()};
   auto read = store->read([&](const table_view& view, uint64_t) {
-    auto chunk = get_chunk(view, task, which, x.chunk());
+    // All ranks of a gang resume from the checkpoint of rank 0.
+    auto row = get_task(view, task);
+    auto chunk
+      = get_chunk(view, row ? gang_of(task, *row) : task, which, x.chunk());
     return chunk ? std::optional{std::string{*chunk}} : std::nullopt;
   });
   if (!read)

@@ -74,6 +74,7 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
     case proto::TOTAL_TIMEOUT:
     case proto::CANCEL_REQUESTED:
     case proto::STALLED:
+    case proto::RANK_STOPPED:
     case proto::ATTEMPT_TIMEOUT:
       item.MergeFrom(stopped(why, x.limits));
       break;

@@ -236,6 +236,11 @@ bool lease_book::stopping(const attempt_key& key, proto::Reason reason,
   auto& x = i->second;
   x.facts.stopping = reason;
   x.grace = to_book(now) + grace_of(x);
+  if (reason == proto::RANK_STOPPED) {
+    x.facts.patience = limits_.lease;
+    x.grace
+      = std::max(x.grace, to_book(now) + clamp_lease_timeout(limits_.lease));
+  }
   // The grace period may end before the deadline that is currently scheduled.
   schedule(key, x);
   return true;
@@ -443,9 +448,14 @@ lease_book::book_time lease_book::end_of_attempt(const entry& x) {
 lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (x.facts.ended)
     return {never, proto::REASON_UNSPECIFIED};
+  auto& limits = x.facts.limits;
+  // The gang needs to know whether this node was lost, and has no more work
+  // that would be worth patience.
+  if (auto lost_at = silent_since(x) + clamp_lease_timeout(limits_.lease);
+      x.facts.stopping == proto::RANK_STOPPED && lost_at <= x.grace)
+    return {lost_at, proto::LEASE_EXPIRED};
   if (x.facts.stopping)
     return {x.grace, *x.facts.stopping};
-  auto& limits = x.facts.limits;
   deadline result{silent_since(x) + clamp_lease_timeout(x.facts.patience),
                   proto::LEASE_EXPIRED};
   auto stalls = (x.facts.transfer.empty() ? x.changed : now_)

@@ -62,6 +62,15 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
   *last.mutable_progress() = held->progress;
 }
 
+void merge_live_ranks(const lease_book& book, proto::Task& x) {
+  for (auto& rank : *x.mutable_gang()->mutable_ranks()) {
+    auto id = parse_task_id(rank.id());
+    auto* held = id ? book.find({id.value(), x.attempt()}) : nullptr;
+    if (held && held->started && rank.state() == proto::LEASED)
+      rank.set_state(proto::RUNNING);
+  }
+}
+
 void note_idle_tasks(const lease_book& book, int64_t now_ms,
                      proto::CountsReply& out) {
   auto idle = book.select([&](auto& x) {

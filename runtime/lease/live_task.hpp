@@ -15,6 +15,9 @@ namespace coppice {
 /// @param held What the lease book knows about that attempt, or null.
 void merge_live(const lease_book::held* held, proto::Task& x);
 
+/// Does the same for the ranks of a gang.
+void merge_live_ranks(const lease_book& book, proto::Task& x);
+
 /// Adds a notice if commands have been idle for an hour.
 /// @param now_ms Unix time in milliseconds.
 void note_idle_tasks(const lease_book& book, int64_t now_ms,

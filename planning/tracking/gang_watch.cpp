@@ -1,0 +1,188 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "planning/tracking/gang_watch.hpp"
+
+#include "runtime/task/attempt_ref.hpp"
+#include "storage/rows/gang_rows.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace coppice {
+
+namespace {
+
+/// Number of ranks that `explain` names.
+constexpr size_t max_explained_ranks = 5;
+
+/// Returns whether an order is due, and if so, records that it is given.
+bool take_turn(std::optional<gang_watch::time_point>& last,
+               gang_watch::time_point now) {
+  if (last && now - *last < gang_watch::interval)
+    return false;
+  last = now;
+  return true;
+}
+
+} // namespace
+
+struct gang_watch::gang_review {
+  void run() {
+    if (row.gang().is_stopping() || std::ranges::any_of(x.reports, [](auto& y) {
+          return y.second.is_stopping();
+        }))
+      return stop_ranks();
+    if (!row.gang().has_addresses())
+      return propose_launch();
+    order_launch();
+    order_save();
+  }
+
+  void stop_ranks() {
+    for (auto& id : ranks)
+      if (auto* held = book.find({id, key.attempt});
+          held && !held->stopping && !held->ended)
+        out.stops.push_back({id, key.attempt});
+  }
+
+  void propose_launch() {
+    auto is_ready = [&](auto& id) { return !x.reports[id].host().empty(); };
+    if (!std::ranges::all_of(ranks, is_ready) || !take_turn(x.proposed_at, now))
+      return;
+    auto& launch = out.launches.emplace_back();
+    assign_ref(*launch.mutable_id(), key.task);
+    launch.set_attempt(key.attempt);
+    launch.mutable_addresses()->set_port(x.reports[key.task].port());
+    for (auto& id : ranks)
+      launch.mutable_addresses()->add_hosts(x.reports[id].host());
+  }
+
+  void order_launch() {
+    if (!take_turn(x.ordered_at, now))
+      return;
+    for (auto& id : ranks)
+      if (auto* held = book.find({id, key.attempt});
+          held && held->started_ms == 0)
+        *add_order(id).mutable_launch() = row.gang().addresses();
+  }
+
+  /// Passes the eviction of another rank on to rank 0, which alone can save.
+  void order_save() {
+    proto::RankOrder::Save save;
+    for (auto& [id, report] : x.reports)
+      if (auto* held = book.find({id, key.attempt});
+          held && report.evicted() != proto::REASON_UNSPECIFIED
+          && save.reason() != proto::NODE_STOPPED) {
+        save.set_reason(report.evicted());
+        save.set_node(held->worker.node);
+        save.set_may_wait_ms(report.may_wait_ms());
+      }
+    if (std::exchange(x.save_reason, save.reason()) != save.reason()
+        || save.reason() != proto::REASON_UNSPECIFIED)
+      *add_order(key.task).mutable_save() = std::move(save);
+  }
+
+  proto::RankOrder& add_order(const task_id& rank) {
+    auto& order = out.orders.emplace_back();
+    assign_ref(*order.mutable_ref(), attempt_key{rank, key.attempt});
+    return order;
+  }
+
+  const attempt_key& key;
+  watched_gang& x;
+  const proto::TaskRow& row;
+  const lease_book& book;
+  time_point now;
+  steps& out;
+  std::vector<task_id> ranks = ranks_of(key.task, row, row.gang().nodes());
+};
+
+void gang_watch::add(const task_id& gang, const attempt_key& rank) {
+  gang_of_[rank] = gang;
+  gangs_[{gang, rank.attempt}].reports[rank.task];
+  on_change(rank);
+}
+
+void gang_watch::on_report(const attempt_key& rank,
+                           const proto::RankReport& x) {
+  auto* gang = find(rank);
+  if (!gang
+      || gang->reports[rank.task].SerializeAsString() == x.SerializeAsString())
+    return;
+  gang->reports[rank.task] = x;
+  on_change(rank);
+}
+
+void gang_watch::on_change(const attempt_key& rank) {
+  if (auto* gang = find(rank))
+    due_at_ = gang->due_at = {};
+}
+
+gang_watch::watched_gang* gang_watch::find(const attempt_key& rank) {
+  auto i = gang_of_.find(rank);
+  return i == gang_of_.end() ? nullptr : &gangs_.at({i->second, rank.attempt});
+}
+
+gang_watch::steps gang_watch::review(const table_view& view,
+                                     const lease_book& book, time_point now) {
+  steps out;
+  due_at_ = now + interval;
+  for (auto i = gangs_.begin(); i != gangs_.end();) {
+    auto& [key, x] = *i++;
+    if (now >= x.due_at) {
+      x.due_at = now + interval;
+      auto row = get_task(view, key.task).value_or(proto::TaskRow{});
+      if (view.failure())
+        break;
+      if (row.state() != proto::LEASED || row.attempt() != key.attempt) {
+        for (auto& [id, report] : x.reports)
+          gang_of_.erase({id, key.attempt});
+        gangs_.erase(std::prev(i));
+        continue;
+      }
+      gang_review{key, x, row, book, now, out}.run();
+    }
+    due_at_ = std::min(due_at_, x.due_at);
+  }
+  return out;
+}
+
+std::vector<std::string> gang_watch::explain(const table_view& view,
+                                             const lease_book& book,
+                                             const attempt_key& gang) const {
+  auto known = gangs_.find(gang);
+  auto row = get_task(view, gang.task);
+  if (known == gangs_.end() || !row || row->state() != proto::LEASED)
+    return {};
+  std::vector<std::string> out;
+  auto& state = row->gang();
+  if (state.has_deciding_end())
+    out.push_back("rank " + std::to_string(state.deciding_rank())
+                  + " has ended, so the other ranks are being stopped");
+  auto ranks = ranks_of(gang.task, *row, state.nodes());
+  for (size_t i = 0; i < ranks.size() && out.size() < max_explained_ranks;
+       ++i) {
+    auto* held = book.find({ranks[i], gang.attempt});
+    auto report = known->second.reports.find(ranks[i]);
+    if (!held || report == known->second.reports.end())
+      continue;
+    auto name = "rank " + std::to_string(i) + " on node " + held->worker.node;
+    if (book.silence_of({ranks[i], gang.attempt}))
+      out.push_back(name + " is silent; 'coppice explain "
+                    + to_string(gang.task) + '/' + std::to_string(i)
+                    + "' shows how long it is waited for");
+    else if (held->stopping)
+      out.push_back(name + " is being stopped");
+    else if (report->second.evicted() != proto::REASON_UNSPECIFIED)
+      out.push_back(name + " must leave, and waits for rank 0 to save");
+    else if (!state.has_addresses() && report->second.host().empty())
+      out.push_back(name + " is not ready"
+                    + (held->transfer.empty() ? "" : ": " + held->transfer));
+    else if (i > 0)
+      out.push_back(name + (state.has_addresses() ? " runs" : " is ready"));
+  }
+  return out;
+}
+
+} // namespace coppice

@@ -1,0 +1,91 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "proto/cluster.pb.h"
+#include "runtime/lease/lease_book.hpp"
+#include "storage/rows/task_tables.hpp"
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+namespace coppice {
+
+/// Keeps the ranks of each leased gang together: they launch once all are
+/// ready, and stop once one does. All of this follows from the tables and from
+/// the workers' reports, so a new leader needs nothing from its predecessor.
+class gang_watch {
+public:
+  using time_point = std::chrono::steady_clock::time_point;
+
+  /// What the leader must do.
+  struct steps {
+    /// To be proposed.
+    std::vector<proto::LaunchGangCommand> launches;
+
+    /// To be sent to the workers of their attempts.
+    std::vector<proto::RankOrder> orders;
+
+    /// The ranks that must be stopped, and are not yet.
+    std::vector<attempt_key> stops;
+  };
+
+  /// How often orders are repeated, and the tables read without an event.
+  static constexpr std::chrono::seconds interval{1};
+
+  /// Begins to watch a rank that is leased.
+  void add(const task_id& gang, const attempt_key& rank);
+
+  /// Records a report. Unknown ranks are ignored, here and below.
+  void on_report(const attempt_key& rank, const proto::RankReport& x);
+
+  /// Records that the gang of *rank* has changed in the tables.
+  void on_change(const attempt_key& rank);
+
+  bool is_due(time_point now) const {
+    return !gangs_.empty() && now >= due_at_;
+  }
+
+  /// Returns the steps that are due, and forgets the gangs that have ended.
+  steps review(const table_view& view, const lease_book& book, time_point now);
+
+  /// Describes for users what the current attempt of a gang waits for.
+  std::vector<std::string> explain(const table_view& view,
+                                   const lease_book& book,
+                                   const attempt_key& gang) const;
+
+private:
+  struct watched_gang {
+    /// The last report of each rank; empty before its first.
+    std::map<task_id, proto::RankReport> reports;
+
+    time_point due_at{};
+
+    /// When the launch was last proposed, and last ordered.
+    std::optional<time_point> proposed_at;
+    std::optional<time_point> ordered_at;
+
+    /// The reason in the last order to save. Absent: an earlier leader may have
+    /// sent any.
+    std::optional<proto::Reason> save_reason;
+  };
+
+  /// What one gang is reviewed with.
+  struct gang_review;
+
+  watched_gang* find(const attempt_key& rank);
+
+  /// By the attempt of rank 0.
+  std::map<attempt_key, watched_gang> gangs_;
+
+  /// The gang of each rank.
+  std::map<attempt_key, task_id> gang_of_;
+
+  time_point due_at_{};
+};
+
+} // namespace coppice
