@@ -391,6 +391,7 @@ private:
       = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
     options.commands.program = start_.program;
     options.commands.gateways = find_gateways();
+    options.commands.address = rank_address_of(config_);
     auto started
       = commands_.start(sys_, start_.launcher_fd, config_.cluster.name,
                         std::move(options), services_);

@@ -5,6 +5,7 @@
 
 #include "actors/worker/environments/build_tools.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "runtime/spec/label_rules.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -22,6 +23,7 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
     return listed.error();
   launcher = sys.spawn<caf::detached>(launcher_link, socket);
   room = options.room;
+  is_loopback_ = options.commands.address.is_loopback;
   options.active = active;
   environments = options.environments;
   options.launcher = launcher;
@@ -62,6 +64,8 @@ void node_commands::equip(executor_options& x, bool is_own) const {
   x.active = active;
   x.environments = environments;
   x.tools = tool_labels();
+  if (is_loopback_)
+    x.tools.emplace_back(loopback_label);
   if (!launcher)
     return;
   x.starters.emplace("exec", exec_starter(host));

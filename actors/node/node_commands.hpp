@@ -85,6 +85,9 @@ public:
   std::shared_ptr<handover> successor = std::make_shared<handover>();
 
 private:
+  /// See `rank_address`.
+  bool is_loopback_ = false;
+
   std::shared_ptr<slot_pool> own_pool_;
 
   std::vector<kept_attempt> kept_;

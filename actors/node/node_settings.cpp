@@ -11,6 +11,7 @@
 #include "files/environments/environment_shelf.hpp"
 #include "files/s3/curl_library.hpp"
 #include "runtime/os/boot_time.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/shared_room.hpp"
@@ -343,6 +344,13 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
   card.set_memory_bytes(memory_room(control_groups()).limit);
   card.set_version(COPPICE_VERSION);
   return card;
+}
+
+rank_address rank_address_of(const node_config& x) {
+  auto host = host_for_ranks(x);
+  auto found = resolve_host(host, 0, std::chrono::milliseconds{500});
+  return {host, found ? interface_of(found.value()) : "",
+          is_loopback({host, 0})};
 }
 
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "actors/group/group.hpp"
 #include "actors/services/service_host.hpp"
 #include "actors/worker/executor_options.hpp"
+#include "actors/worker/kinds/exec_command.hpp"
 #include "config/node/node_config.hpp"
 #include "config/node/node_credential.hpp"
 #include "proto/api.pb.h"
@@ -63,5 +64,8 @@ std::shared_ptr<work_disk> work_disk_of(const node_config& x,
                                         const file_access& files);
 
 std::shared_ptr<environment_shelf> environments_of(const node_config& x);
+
+/// May wait for a name server.
+rank_address rank_address_of(const node_config& x);
 
 } // namespace coppice

@@ -133,7 +133,7 @@ struct executor_options {
   /// Null in tests.
   std::shared_ptr<work_disk> room;
   std::shared_ptr<environment_shelf> environments;
-  /// See `tool_labels`.
+  /// See `tool_labels` and `loopback_label`.
   std::vector<std::string> tools;
   /// How much output is kept of one attempt.
   output_limits output;

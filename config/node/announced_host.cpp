@@ -55,4 +55,15 @@ std::string announced_host(const node_config& x, const host_port& listening) {
   return host_of_machine(x, listening.host == "::");
 }
 
+std::string host_for_ranks(const node_config& x) {
+  auto is_local = x.node.roles.manager
+                    ? is_loopback(x.node.listen)
+                    : std::ranges::all_of(x.worker.managers, [](auto& y) {
+                        return is_loopback(y);
+                      });
+  return is_local && x.node.advertise.host.empty()
+           ? "127.0.0.1"
+           : announced_host(x, {"0.0.0.0", 0});
+}
+
 } // namespace coppice

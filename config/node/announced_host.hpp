@@ -13,4 +13,8 @@ namespace coppice {
 /// two seconds for a name server.
 std::string announced_host(const node_config& x, const host_port& listening);
 
+/// Returns the host at which the ranks of a gang reach this worker. That is a
+/// loopback address if the node talks to its cluster only through loopback.
+std::string host_for_ranks(const node_config& x);
+
 } // namespace coppice

@@ -149,4 +149,21 @@ endpoints own_endpoints() {
   return out;
 }
 
+std::string interface_of(const endpoints& xs) {
+  ifaddrs* all = nullptr;
+  if (::getifaddrs(&all) != 0)
+    return {};
+  std::string out;
+  for (auto* x = all; x != nullptr && out.empty(); x = x->ifa_next)
+    if (x->ifa_addr
+        && (x->ifa_addr->sa_family == AF_INET
+            || x->ifa_addr->sa_family == AF_INET6)
+        && std::ranges::count(xs, to_endpoint(x->ifa_addr).host(),
+                              &endpoint::host)
+             > 0)
+      out = x->ifa_name;
+  ::freeifaddrs(all);
+  return out;
+}
+
 } // namespace coppice

@@ -62,4 +62,7 @@ std::optional<endpoint> source_for(const endpoint& x);
 /// Returns the shareable addresses of this machine, those of IPv4 first.
 endpoints own_endpoints();
 
+/// Returns the name of the interface that has one of *xs*; empty if none has.
+std::string interface_of(const endpoints& xs);
+
 } // namespace coppice

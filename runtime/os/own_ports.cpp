@@ -151,4 +151,17 @@ result<unique_fd> connect_to_own_port(const std::vector<pid_t>& processes,
   return out;
 }
 
+result<uint16_t> find_free_port() {
+  const unique_fd fd{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  sockaddr_in address{};
+  address.sin_family = AF_INET;
+  socklen_t size = sizeof(address);
+  auto* generic = reinterpret_cast<sockaddr*>(&address);
+  if (!fd || ::bind(fd.get(), generic, size) != 0
+      || ::getsockname(fd.get(), generic, &size) != 0)
+    return error{ec::system_failure,
+                 std::string{"no TCP port is free: "} + std::strerror(errno)};
+  return ntohs(address.sin_port);
+}
+
 } // namespace coppice

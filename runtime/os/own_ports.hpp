@@ -22,4 +22,7 @@ result<> check_own_port(const std::vector<pid_t>& processes, uint16_t port);
 result<unique_fd> connect_to_own_port(const std::vector<pid_t>& processes,
                                       uint16_t port);
 
+/// Returns a TCP port that is free on all addresses of this machine.
+result<uint16_t> find_free_port();
+
 } // namespace coppice

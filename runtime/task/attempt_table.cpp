@@ -39,6 +39,15 @@ void attempt_table::started(const attempt_key& key, int64_t started_ms,
   mark_changed(key, x);
 }
 
+void attempt_table::report_rank(const attempt_key& key, proto::RankReport x) {
+  auto i = running_.find(key);
+  if (i == running_.end())
+    return;
+  i->second.rank = std::move(x);
+  urgent_starts_ += std::exchange(i->second.fresh, true) ? 0 : 1;
+  mark_changed(key, i->second);
+}
+
 void attempt_table::progress(const attempt_key& key, proto::Progress progress) {
   auto i = running_.find(key);
   if (i == running_.end())
@@ -192,7 +201,7 @@ void attempt_table::connection_lost() {
   for (auto& [key, x] : running_) {
     x.changed = false;
     x.has_written = x.output.has_value();
-    x.fresh = x.started_ms != 0;
+    x.fresh = x.started_ms != 0 || x.rank;
     urgent_starts_ += x.fresh ? 1 : 0;
     // A leader gives up an attempt of which it hears nothing.
     if (x.fresh || x.progress.changed_ms() != 0 || !x.transfer.empty())
@@ -292,6 +301,8 @@ proto::AttemptReport attempt_table::status_of(const attempt_key& key,
   out.set_written_ms(x.written_ms);
   if (x.usage)
     *out.mutable_usage() = *x.usage;
+  if (x.rank)
+    *out.mutable_rank() = *x.rank;
   return out;
 }
 

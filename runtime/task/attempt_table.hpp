@@ -83,6 +83,9 @@ public:
   /// Records what the command of an attempt uses.
   void measured(const attempt_key& key, proto::LiveUsage x);
 
+  /// Records the state of a rank, which the other ranks may be waiting for.
+  void report_rank(const attempt_key& key, proto::RankReport x);
+
   /// Records progress of a running attempt.
   void progress(const attempt_key& key, proto::Progress x);
 
@@ -177,11 +180,12 @@ private:
     int64_t written_ms = 0;
     uint64_t peak_bytes = 0;
     std::optional<proto::LiveUsage> usage;
+    std::optional<proto::RankReport> rank;
     /// Whether *output* must still be reported.
     bool has_written = false;
     /// Whether it is in `changed_`.
     bool changed = false;
-    /// Whether its start must still be reported.
+    /// Whether its start or its *rank* must still be reported.
     bool fresh = false;
   };
 

@@ -27,6 +27,11 @@ proto::FinishCommand::Item end_of_noop(int64_t wall_ms) {
   return end;
 }
 
+std::unique_ptr<rank_state> rank_state_of(const proto::RankInfo& x) {
+  return std::make_unique<rank_state>(
+    rank_state{std::make_shared<proto::RankInfo>(x)});
+}
+
 } // namespace
 
 // -- assignments --------------------------------------------------------------
@@ -68,6 +73,8 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.owner = what.owner();
   x.may_regenerate = what.may_regenerate();
   x.fills_gap = what.fills_gap();
+  if (what.has_rank())
+    x.rank = rank_state_of(what.rank());
   x.reusable_from
     = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
   x.unchanged_from = what.reusable_from();
@@ -237,6 +244,7 @@ void attempt_runner::start(worker_step& step, const worker_attempt& x,
   what.key = x.key;
   what.spec = x.spec;
   what.owner = x.owner;
+  what.rank = x.rank ? x.rank->info : nullptr;
   what.is_exclusive = x.exclusive;
   // Both came with the same format.
   what.saves_failures = options_.limits.are_delegated();
@@ -273,9 +281,12 @@ void attempt_runner::adopt(worker_step& step,
     restore_limit(x);
     x.may_regenerate = command.note.may_regenerate();
     x.fills_gap = command.note.fills_gap();
+    if (command.note.has_rank())
+      x.rank = rank_state_of(command.note.rank());
     x.checkpoints.set_resumed_bytes(command.note.resumed_bytes());
     if (command.stop != proto::REASON_UNSPECIFIED)
       x.stop = attempt_stop{command.stop};
+    report_rank(step, x);
     worker_actions::start_run what;
     what.launch_id = command.launch_id;
     what.note = std::move(command.note);

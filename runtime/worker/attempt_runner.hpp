@@ -417,7 +417,7 @@ private:
 
   /// Withdraws an eviction. If it was the last one, also withdraws the request
   /// for a checkpoint.
-  static void withdraw(worker_step& step, worker_attempt& x, proto::Reason why);
+  void withdraw(worker_step& step, worker_attempt& x, proto::Reason why);
 
   void preempt(worker_step& step, worker_attempt& x);
 
@@ -438,6 +438,19 @@ private:
 
   /// Returns whether the next incarnation will adopt *x*.
   static bool is_handed_over(const worker_step& step, const worker_attempt& x);
+
+  // -- ranks of gangs (attempt_runner_ranks.cpp) ------------------------------
+
+  void on_rank_order(worker_step& step, const proto::RankOrder& order);
+
+  /// Makes rank 0 save and stop for another rank, or withdraws that.
+  void save_for_rank(worker_step& step, worker_attempt& x,
+                     const proto::RankOrder::Save& order);
+
+  void handle(worker_step& step, worker_attempt& x, run_ready& event);
+
+  /// If *x* is a rank, tells the leader whether it is evicted or being stopped.
+  void report_rank(worker_step& step, worker_attempt& x);
 
   // -- checkpoints ------------------------------------------------------------
 

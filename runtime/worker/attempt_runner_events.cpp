@@ -39,7 +39,19 @@ void mark_stopped(proto::FinishCommand::Item& end, proto::Reason why,
   out.set_exit_status(end.exit_status());
   out.set_peak_memory_bytes(end.peak_memory_bytes());
   out.set_cpu_ms(end.cpu_ms());
+  if (end.has_written())
+    out.mutable_written()->Swap(end.mutable_written());
   end = std::move(out);
+}
+
+/// Returns *x* without the outputs, which only rank 0 stores.
+std::shared_ptr<proto::TaskSpec> without_outputs(proto::TaskSpec x) {
+  if (has_files(x.exec())) {
+    x.mutable_exec()->mutable_files()->clear_outputs();
+    x.mutable_exec()->mutable_files()->add_resume(
+      "."); // It still has a work folder.
+  }
+  return std::make_shared<proto::TaskSpec>(std::move(x));
 }
 
 void note_fatal_warning(const attempt_timer& timer,
@@ -240,6 +252,11 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
                     : effective_clocks(*x.spec, kind->second);
     limits.attempt = std::chrono::milliseconds{x.timer.limit().limit_ms()};
     mark_stopped(end, x.stop->reason, limits);
+    if (x.evictions.contains(proto::RANK_STOPPED)
+        && x.rank->save.reason() == x.stop->reason)
+      end.mutable_error()->set_message(
+        "node '" + x.rank->save.node() + "' of another rank is "
+        + (x.stop->reason == proto::NODE_DRAINED ? "drained" : "stopping"));
   }
   if (x.timer.warned_after_ms() > 0 && end.reason() == proto::ATTEMPT_FAILED)
     note_fatal_warning(x.timer, end);
@@ -249,7 +266,7 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
       left != pending_cleanups_.end()) {
     left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
     if (may_keep_folder(*x.spec, step.now - x.got_slot_at))
-      left->second.spec = x.spec;
+      left->second.spec = x.is_later_rank() ? without_outputs(*x.spec) : x.spec;
   }
   auto is_returned = is_move(x.stop_reason()) && x.is_waiting_to_run();
   auto has_run
@@ -266,7 +283,7 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
   if (x.taken_over)
     *end.mutable_taken_over() = *x.taken_over;
   if (end.outcome() == proto::SUCCEEDED)
-    end.set_may_be_late(x.is_command() && !x.exclusive);
+    end.set_may_be_late(x.is_command() && !x.exclusive && !x.rank);
   else
     end.set_has_unsaved_work(x.folder == folder_use::unsaved_work);
   table_.finish(x.key, std::move(end));

@@ -55,12 +55,13 @@ attempt_runner::shutdown_deadline(const worker_step& step,
   auto now = step.now;
   if (x.phase() == attempt_phase::storing && !x.stop)
     return uploads_end;
-  // A command with --resume saves when it is stopped.
+  // A command with --resume saves when it is stopped. A later rank waits for
+  // rank 0.
   if (!x.is_command() || x.phase() != attempt_phase::running || x.stop
-      || resumes(x.spec->exec()))
+      || (resumes(x.spec->exec()) && !x.is_later_rank()))
     return now;
   auto latest = uploads_end - std::min(grace_of(step, x), options_.term_grace);
-  return x.checkpoints.has_saved()
+  return x.checkpoints.has_saved() || x.is_later_rank()
            ? latest
            : std::min(latest, now + first_checkpoint_timeout);
 }
@@ -129,13 +130,24 @@ void attempt_runner::evict(worker_step& step, worker_attempt& x,
       || x.evictions.contains(proto::TASK_REGENERATED))
     may_wait_until = {};
   x.evictions.add(why, deadline);
-  if (x.is_working() && deadline > step.now)
+  if (x.is_later_rank()) {
+    x.rank->report.set_may_wait_ms(
+      std::chrono::floor<std::chrono::milliseconds>(
+        std::max(may_wait_until, step.now) - step.now)
+        .count());
+    report_rank(step, x);
+  } else if (x.is_working() && deadline > step.now) {
     step.add(worker_actions::request_checkpoint{x.key, true, may_wait_until});
+  }
 }
 
 void attempt_runner::withdraw(worker_step& step, worker_attempt& x,
                               proto::Reason why) {
-  if (x.evictions.withdraw(why) && x.evictions.empty() && x.is_working())
+  if (!x.evictions.withdraw(why))
+    return;
+  if (x.is_later_rank())
+    report_rank(step, x);
+  else if (x.evictions.empty() && x.is_working())
     step.add(worker_actions::request_checkpoint{x.key, false});
 }
 
@@ -152,7 +164,7 @@ bool attempt_runner::stop_evicted(worker_step& step, worker_attempt& x,
                                   std::optional<proto::Reason> due) {
   if (!due || x.stop || x.phase() >= attempt_phase::storing)
     return false;
-  stop(step, x, *due);
+  stop(step, x, *due == proto::RANK_STOPPED ? x.rank->save.reason() : *due);
   return true;
 }
 

@@ -31,6 +31,8 @@ bool may_finish_saving(const worker_attempt& x, proto::Reason why) {
 void attempt_runner::on_stop_orders(worker_step& step,
                                     const proto::StopAttempts& x) {
   on_limits(step, x.limits());
+  for (auto& order : x.ranks())
+    on_rank_order(step, order);
   proto::RegenerationRow asked;
   asked.set_cause(proto::ASKED);
   asked.set_reason(x.why());
@@ -51,7 +53,11 @@ void attempt_runner::on_stop_orders(worker_step& step,
 
 void attempt_runner::stop(worker_step& step, const attempt_key& key,
                           proto::Reason why) {
-  if (auto* x = find(key))
+  auto* x = find(key);
+  // The gang needs to know why the rank was stopped in the first place.
+  if (x && x->stop && why == proto::RANK_STOPPED)
+    return;
+  if (x)
     stop(step, *x, why);
   else // Its assignment may be on the way from the JOB_SCHEDULER.
     table_.stop_early(key, why);
@@ -67,6 +73,7 @@ void attempt_runner::stop(worker_step& step, worker_attempt& x,
   if (outranks(why, order.reason))
     order.reason = why;
   withdraw(step, x, proto::PREEMPTED);
+  report_rank(step, x);
   if (!x.was_started())
     return finish(step, x, {});
   if (is_flushing) {

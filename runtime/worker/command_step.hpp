@@ -53,6 +53,9 @@ namespace command_actions {
 /// Prepares the folder, and passes the command to the launcher.
 struct launch {};
 
+/// Finds the address of a rank, and reports it with `run_ready`.
+struct report_ready {};
+
 struct stop_process {
   std::chrono::milliseconds grace;
   proto::Reason why;
@@ -102,11 +105,11 @@ struct emit {
 } // namespace command_actions
 
 using command_action
-  = std::variant<command_actions::launch, command_actions::stop_process,
-                 command_actions::begin_job, command_actions::cancel_job,
-                 command_actions::check_fit, command_actions::poll_files,
-                 command_actions::write_record, command_actions::remove_record,
-                 command_actions::write_request,
+  = std::variant<command_actions::launch, command_actions::report_ready,
+                 command_actions::stop_process, command_actions::begin_job,
+                 command_actions::cancel_job, command_actions::check_fit,
+                 command_actions::poll_files, command_actions::write_record,
+                 command_actions::remove_record, command_actions::write_request,
                  command_actions::remove_request, command_actions::write_note,
                  command_actions::set_timer, command_actions::emit>;
 

@@ -24,6 +24,8 @@ command_steps::command_steps(const worker_actions::start_run& start,
   : spec_(start.spec),
     holds_exits_(holds_exits),
     is_adopted_(start.is_adopted),
+    is_rank_(start.rank != nullptr),
+    is_later_rank_(start.rank && start.rank->number() > 0),
     has_previous_folder_(start.previous > 0 && has_files(spec_->exec())),
     saves_failures_(start.saves_failures),
     has_stored_checkpoint_(!start.checkpoints.empty()
@@ -31,9 +33,9 @@ command_steps::command_steps(const worker_actions::start_run& start,
     stop_(start.stop) {
   if (is_adopted_ && start.note)
     origin_ = origin_of_adopted(*start.note);
-  else if (!start.is_exclusive)
+  else if (!start.is_exclusive && !is_rank_)
     origin_.record = first_record_of(*spec_);
-  if (start.checkpoints.empty())
+  if (start.checkpoints.empty() || is_later_rank_)
     return;
   origin_.record.set_has_resumed(true);
   *origin_.record.mutable_missing_outputs()
@@ -50,7 +52,7 @@ void command_steps::enter(command_phase next) {
 void command_steps::on_start(command_step& step) {
   auto& exec = spec_->exec();
   if (is_adopted_) {
-    if (resumes(exec))
+    if (resumes(exec) && !is_later_rank_)
       copies_.emplace(resume_period(exec), false,
                       !exec.files().has_resume_every());
     // The evictions of an earlier incarnation have ended with it.
@@ -64,7 +66,23 @@ void command_steps::on_start(command_step& step) {
   // The item of a piece may have made an output path point outside the folder.
   if (auto okay = check_files(exec); !okay)
     return on_not_started(step, failed("bad_input", okay.error().message));
+  launch_when_ready(step);
+}
+
+void command_steps::launch_when_ready(command_step& step) {
+  if (!is_rank_)
+    return launch(step);
+  enter(command_phase::ready);
+  step.emit(run_transfers{"waiting for the other ranks"});
+  step.add(command_actions::report_ready{});
+}
+
+bool command_steps::on_gang_ready(command_step& step) {
+  if (phase_ != command_phase::ready)
+    return false;
+  step.emit(run_transfers{});
   launch(step);
+  return true;
 }
 
 void command_steps::launch(command_step& step) {
@@ -86,6 +104,8 @@ void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
   if (why == proto::ATTEMPT_TIMEOUT && has_end() && !is_stopped())
     return;
   stop_ = why;
+  if (phase_ == command_phase::ready)
+    return on_not_started(step, refused_by_node("it was stopped"));
   end_write_wait(step);
   is_killed_ = is_killed_ || grace.count() == 0;
   if (must_cancel_job())
@@ -147,6 +167,8 @@ void command_steps::on_not_started(command_step& step, attempt_end end) {
 }
 
 void command_steps::on_checkpoint_named(command_step& step, bool is_replay) {
+  if (is_later_rank_)
+    return;
   unread_ = is_replay ? checkpoint_source::replay : checkpoint_source::command;
   advance(step);
 }
@@ -220,7 +242,7 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   } else if (!is_stopped()) {
     step.emit(run_exited{});
   }
-  if (is_success())
+  if (is_success() && !is_later_rank_)
     add_folder_warnings(record(), end_);
   if (!end_.warning().empty())
     step.add(command_actions::write_note{"warning: " + end_.warning()});
@@ -228,7 +250,7 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     plan_last_copy(step, exit.how);
   else if (!is_success())
     keep_for_change(step, exit.how);
-  if (is_success())
+  if (is_success() && !is_later_rank_)
     plan_outputs(step);
   if (job_ != command_job::none && job_ != command_job::read_checkpoint) {
     // No attempt will need the checkpoint, unless the outputs fail.

@@ -24,6 +24,8 @@ namespace coppice {
 /// phases.
 enum class command_phase : uint8_t {
   fetching,
+  /// A rank waits until all ranks of its gang have their inputs.
+  ready,
   /// The launcher has been asked to start or to hand over the process.
   launching,
   running,
@@ -65,6 +67,10 @@ public:
   /// Handles the first event. For an adopted command, the caller must send the
   /// adoption request to the launcher.
   void on_start(command_step& step);
+
+  /// All ranks of its gang are ready.
+  /// @returns Whether the command is launched as a result.
+  bool on_gang_ready(command_step& step);
 
   void on_stop(command_step& step, std::chrono::milliseconds grace,
                proto::Reason why);
@@ -214,6 +220,9 @@ private:
 
   void enter(command_phase next);
 
+  /// Launches the command, unless it must wait for other ranks.
+  void launch_when_ready(command_step& step);
+
   void launch(command_step& step);
 
   /// Ends the phase `exit_held`.
@@ -283,6 +292,10 @@ private:
   bool holds_exits_;
 
   bool is_adopted_;
+  bool is_rank_;
+
+  /// A rank other than rank 0 stores neither checkpoints nor outputs.
+  bool is_later_rank_;
 
   bool has_previous_folder_;
 

@@ -109,11 +109,11 @@ void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
     plan_outputs(step);
     return advance(step);
   }
-  if (resumes(spec_->exec()))
+  if (resumes(spec_->exec()) && !is_later_rank_)
     copies_.emplace(resume_period(spec_->exec()),
                     has_stored_checkpoint_ && !origin_.lacks_checkpoint,
                     !spec_->exec().files().has_resume_every());
-  launch(step);
+  launch_when_ready(step);
 }
 
 void command_steps::on_outputs_stored(command_step& step,

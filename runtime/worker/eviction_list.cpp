@@ -14,8 +14,8 @@ namespace coppice {
 namespace {
 
 constexpr std::array eviction_reasons{proto::NODE_STOPPED, proto::NODE_DRAINED,
-                                      proto::PREEMPTED,
-                                      proto::TASK_REGENERATED};
+                                      proto::PREEMPTED, proto::TASK_REGENERATED,
+                                      proto::RANK_STOPPED};
 
 size_t eviction_index(proto::Reason why) {
   auto found = std::ranges::find(eviction_reasons, why);

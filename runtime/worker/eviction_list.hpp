@@ -20,6 +20,7 @@ namespace coppice {
 /// | NODE_DRAINED     | durable                                |
 /// | PREEMPTED        | durable                                |
 /// | TASK_REGENERATED | durable                                |
+/// | RANK_STOPPED     | durable                                |
 ///
 /// At its deadline, an eviction stops the attempt without a checkpoint.
 class eviction_list {
@@ -63,7 +64,7 @@ public:
 private:
   /// The deadline for each reason, in the order of the table above; absent if
   /// the reason does not apply.
-  std::array<std::optional<time_point>, 4> deadlines_;
+  std::array<std::optional<time_point>, 5> deadlines_;
 };
 
 } // namespace coppice

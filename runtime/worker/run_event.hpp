@@ -28,6 +28,13 @@ struct run_started {
   int64_t warned_after_ms = 0;
 };
 
+/// A rank of a gang has its inputs, and waits for `launch_rank`.
+struct run_ready {
+  /// See `RankReport`.
+  std::string host;
+  uint16_t port = 0;
+};
+
 /// The attempt has made progress.
 struct run_progressed {
   proto::Progress progress;
@@ -132,10 +139,10 @@ struct run_ended {
 /// What an attempt reports to the EXECUTOR.
 struct run_event {
   using content
-    = std::variant<run_started, run_progressed, run_checkpoint, run_wrote,
-                   run_reached_peak, run_measured, run_unsaved, run_transfers,
-                   run_exited, run_succeeded, run_may_stop, run_delays_drain,
-                   run_wrote_restart_files, run_left_folder,
+    = std::variant<run_started, run_ready, run_progressed, run_checkpoint,
+                   run_wrote, run_reached_peak, run_measured, run_unsaved,
+                   run_transfers, run_exited, run_succeeded, run_may_stop,
+                   run_delays_drain, run_wrote_restart_files, run_left_folder,
                    run_near_memory_limit, run_ended>;
 
   attempt_key key;

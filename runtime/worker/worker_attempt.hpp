@@ -28,6 +28,17 @@ struct attempt_stop {
   time_point give_up_at = time_point::max();
 };
 
+/// What only a rank of a gang has.
+struct rank_state {
+  std::shared_ptr<const proto::RankInfo> info;
+
+  /// What the leader has been told last.
+  proto::RankReport report{};
+
+  /// For rank 0: the order behind its eviction `RANK_STOPPED`.
+  proto::RankOrder::Save save{};
+};
+
 /// An attempt on this node, from its assignment until nothing of it runs any
 /// more and its end is known.
 class worker_attempt {
@@ -79,6 +90,12 @@ public:
     return spec->kind() == "exec";
   }
 
+  /// Returns whether it is a rank of a gang other than rank 0, and so saves
+  /// nothing.
+  bool is_later_rank() const {
+    return rank && rank->info->number() > 0;
+  }
+
   /// Returns whether the attempt has not started any work that a stop would
   /// lose. A function needs no preparation, so it counts as working once it is
   /// started.
@@ -105,7 +122,8 @@ public:
   bool has_command_to_offer() const {
     return (phase_ == attempt_phase::running
             || phase_ == attempt_phase::storing)
-           && is_command() && !exclusive && !stop && !dropped && !abandoned;
+           && is_command() && !exclusive && !rank && !stop && !dropped
+           && !abandoned;
   }
 
   /// Returns why it was told to stop; unspecified if it was not.
@@ -138,6 +156,8 @@ public:
   bool may_regenerate = false;
   /// See `Assignment`.
   bool fills_gap = false;
+
+  std::unique_ptr<rank_state> rank;
 
   // -- its slot ---------------------------------------------------------------
 

@@ -26,6 +26,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <utility>
 
@@ -36,6 +37,9 @@ namespace {
 /// Name of the file with the task's script. It is hidden, because the command
 /// may work in the same folder.
 constexpr auto script_file = ".script";
+
+/// Name of the file with the hosts of a gang.
+constexpr auto hosts_file = ".coppice-hosts";
 
 /// Time that other processes have after the main one has ended by itself.
 constexpr uint64_t linger_ms = 2'000;
@@ -64,7 +68,8 @@ result<> chown_attempt_folder(const std::filesystem::path& dir,
     return ::lchown(x.c_str(), user.uid(), user.gid()) == 0 || errno == ENOENT;
   };
   auto is_done = ::chmod(dir.c_str(), 0700) == 0 && give(dir / script_file)
-                 && give(dir / "checkpoint") && give(dir / work_entry)
+                 && give(dir / hosts_file) && give(dir / "checkpoint")
+                 && give(dir / work_entry)
                  && give(dir / "."); // It may be at its stable path.
   // Make the three parents traversable, whatever the umask is: "attempts", the
   // shard's folder, and `node_config::work_folder`.
@@ -82,6 +87,37 @@ result<> chown_attempt_folder(const std::filesystem::path& dir,
 bool wants_temporary_folder(const proto::ExecPayload& x) {
   return (!x.has_runs_in() || x.runs_in().has_setup())
          && !x.env().contains("TMPDIR") && !x.private_env().contains("TMPDIR");
+}
+
+/// Adds the variables by which a rank finds the others, and which its spec may
+/// override.
+void add_gang_addresses(const proto::GangAddresses& x, const rank_address& own,
+                        proto::StartCommand& out) {
+  if (x.hosts().empty())
+    return;
+  add_variable(out, "MASTER_ADDR", x.hosts(0));
+  add_variable(out, "MASTER_PORT", std::to_string(x.port()));
+  // Gloo would use the address of the host name, which is often loopback.
+  // NOLINTNEXTLINE(concurrency-mt-unsafe): a node sets no variables.
+  if (!own.interface.empty() && !std::getenv("GLOO_SOCKET_IFNAME"))
+    add_variable(out, "GLOO_SOCKET_IFNAME", own.interface);
+}
+
+void add_rank_variables(const run_start& start, proto::StartCommand& out) {
+  auto& gang = start.rank->gang();
+  add_variable(
+    out, "COPPICE_TASK_ID",
+    to_string(task_id{gang.product(), gang.binding(), gang.sequence()}));
+  add_variable(out, "COPPICE_RANK", std::to_string(start.rank->number()));
+  add_variable(out, "COPPICE_NODES", std::to_string(start.rank->nodes()));
+  add_variable(out, "COPPICE_HOSTFILE", (start.folder / hosts_file).string());
+}
+
+result<> write_hosts_file(const run_start& x) {
+  std::string lines;
+  for (auto& host : x.rank->addresses().hosts())
+    lines += host + '\n';
+  return write_small_file(x.folder / hosts_file, lines);
 }
 
 proto::StartCommand command_for(const run_start& start,
@@ -110,12 +146,16 @@ proto::StartCommand command_for(const run_start& start,
     add_variable(x, "TMPDIR", path);
     add_variable(x, "COPPICE_TMPDIR", path);
   }
+  if (start.rank)
+    add_gang_addresses(start.rank->addresses(), settings.address, x);
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
   for (auto& [key, value] : exec.private_env())
     add_variable(x, key, value);
   // These come after the variables of the spec, because a later entry wins.
   add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
+  if (start.rank)
+    add_rank_variables(start, x);
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
   add_variable(x, "COPPICE_CHECKPOINT",
                (start.checkpoint || !start.checkpoints.empty())
@@ -199,6 +239,8 @@ result<proto::StartCommand> prepare_command(const run_start& x,
     = make_folders(has_files(x.spec->exec()) ? working_folder_of(x) : x.folder);
   if (auto& script = x.spec->exec().script(); done && !script.empty())
     done = write_small_file(x.folder / script_file, with_line_feeds(script));
+  if (done && x.rank)
+    done = write_hosts_file(x);
   if (done && x.checkpoint)
     done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
   auto& user = who.rights.user;

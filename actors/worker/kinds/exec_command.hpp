@@ -17,6 +17,16 @@
 
 namespace coppice {
 
+/// Where the other ranks of a gang reach a node.
+struct rank_address {
+  std::string host = "127.0.0.1";
+
+  /// The network interface that has this address; empty if none has.
+  std::string interface {};
+
+  bool is_loopback = true;
+};
+
 /// Settings that all commands of a node share.
 struct command_settings {
   /// Where `coppice` in a command finds the cluster (COPPICE_ADDRESS).
@@ -33,6 +43,8 @@ struct command_settings {
   std::string program{};
   /// How commands reach the HTTP API; null in tests.
   std::shared_ptr<guarded<gateway_contact>> gateways{};
+
+  rank_address address{};
 };
 
 /// The user rights and the task token of one attempt's command.

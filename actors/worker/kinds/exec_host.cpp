@@ -4,6 +4,7 @@
 #include "actors/worker/kinds/exec_host.hpp"
 
 #include "actors/worker/kinds/oom_kills.hpp"
+#include "actors/worker/kinds/rank_files.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -61,6 +62,10 @@ public:
     x.signal.set_signal(number.value());
     x.signal.set_warned_after_ms(what.after_ms);
     caf::anon_send(host_, std::move(x));
+  }
+
+  void launch(const proto::GangAddresses& addresses) override {
+    caf::anon_send(host_, gang_ready{id_, addresses});
   }
 
   void renumber(uint32_t attempt) override {
@@ -259,6 +264,9 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
     self->send(options.sessions, target_ended{x.start.launch_id});
   if ((how.has_signal() || how.code() != 0) && has_full_disk(x))
     x.steps.on_disk_full();
+  if (auto& rank = x.start.rank; rank && rank->nodes() > 1)
+    x.written = list_written_files(context_of(x), x.start.spec->exec().files(),
+                                   rank->number());
   auto was_killed = how.signal() == SIGKILL || how.code() == 128 + SIGKILL;
   x.steps.on_exit(step, how,
                   was_killed && count_oom_kills_within(0s) > x.oom_kills);
@@ -294,6 +302,15 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
   auto* st = &self->state;
   return {
     [st](start_exec& x) { st->on_start(x); },
+    [st](gang_ready& x) {
+      st->handle(x.id, [&](auto& y) {
+        if (!y.steps.on_gang_ready(st->step))
+          return;
+        auto rank = std::make_shared<proto::RankInfo>(*y.start.rank);
+        rank->mutable_addresses()->Swap(&x.addresses);
+        y.start.rank = std::move(rank);
+      });
+    },
     [st](const stop_command& x) { st->on_stop(x); },
     [st](const signal_command& x) {
       if (auto* y = st->find(x.signal.id()); y && y->process.can_attach())

@@ -57,6 +57,12 @@ struct start_exec {
   run_start start;
 };
 
+/// Tells a rank that all ranks of its gang are ready.
+struct gang_ready {
+  uint64_t id = 0;
+  proto::GangAddresses addresses;
+};
+
 /// Asks a command to save a checkpoint soon.
 struct want_checkpoint {
   uint64_t id = 0;
@@ -163,13 +169,14 @@ using transfer_warnings = guarded<std::map<uint64_t, std::string>>;
 
 /// The EXEC_HOST of a node, which supervises all attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
-  caf::reacts_to<start_exec>, caf::reacts_to<stop_command>,
-  caf::reacts_to<signal_command>, caf::reacts_to<want_checkpoint>,
-  caf::reacts_to<checkpoint_refused>, caf::reacts_to<checkpoint_read>,
-  caf::reacts_to<memory_read>, caf::reacts_to<transfer_update>,
-  caf::reacts_to<transfer_done>, caf::reacts_to<hold_command>,
-  caf::reacts_to<fit_checked>, caf::reacts_to<files_polled>,
-  caf::reacts_to<renumber_command>, caf::reacts_to<space_read>,
+  caf::reacts_to<start_exec>, caf::reacts_to<gang_ready>,
+  caf::reacts_to<stop_command>, caf::reacts_to<signal_command>,
+  caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
+  caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
+  caf::reacts_to<transfer_update>, caf::reacts_to<transfer_done>,
+  caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
+  caf::reacts_to<files_polled>, caf::reacts_to<renumber_command>,
+  caf::reacts_to<space_read>,
   caf::replies_to<inspect_command>::with<proto::Reply>,
   caf::reacts_to<caf::tick_atom>>;
 
@@ -301,6 +308,9 @@ struct exec_attempt {
   checkpoint_files named;
   /// The file or folder that the next `store_checkpoint` job will upload.
   std::filesystem::path large_checkpoint;
+  /// For a rank whose command has ended; see `list_written_files`.
+  std::optional<proto::WrittenFiles> written;
+
   /// Set to cancel the current transfer.
   cancel_flag cancel;
   /// Why the current transfer is blocked; empty if it is not.
@@ -363,6 +373,7 @@ struct exec_host_state {
 
   void perform(exec_attempt& x, command_actions::launch& what);
 
+  void perform(exec_attempt& x, command_actions::report_ready& what);
   void perform(exec_attempt& x, command_actions::stop_process& what);
 
   void perform(exec_attempt& x, command_actions::begin_job& what);
@@ -583,6 +594,7 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::start_exec)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::gang_ready)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::want_checkpoint)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_refused)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)

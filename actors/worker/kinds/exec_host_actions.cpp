@@ -11,6 +11,7 @@
 #include "files/copies/work_disk.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/folder_walk.hpp"
+#include "runtime/os/own_ports.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
@@ -103,6 +104,8 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
     note->set_token(x.token);
+    if (x.start.rank)
+      *note->mutable_rank() = *x.start.rank;
     note->set_environment(x.start.environment);
     // Save the files only here: the item of a piece is not filled in before its
     // inputs are fetched.
@@ -121,6 +124,14 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   self->send(options.launcher,
              launch_command{std::move(command.value()),
                             caf::actor_cast<launch_observer>(self)});
+}
+
+void exec_host_state::perform(exec_attempt& x, command_actions::report_ready&) {
+  auto port = x.start.rank->number() == 0 ? find_free_port() : uint16_t{0};
+  if (port)
+    say(x, run_ready{options.commands.address.host, port.value()});
+  else
+    x.steps.on_not_started(step, refused_by_node(port.error().message));
 }
 
 void exec_host_state::perform(exec_attempt& x,
@@ -233,6 +244,8 @@ void exec_host_state::clean_up(exec_attempt& x,
     say(x, run_wrote{x.output.read()});
   else if (x.start.tells_all_output)
     *end.mutable_output() = x.output.read();
+  if (x.written)
+    *end.mutable_written() = std::move(*x.written);
   auto has_filled_disk = !x.steps.is_stopped()
                          && end.reason() == proto::ATTEMPT_FAILED
                          && check_disk_space(x, end);
