@@ -71,6 +71,8 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {lasting_changes_format, "--nodes"},
+   .in_task = [](auto& x) { return x.exec().nodes() > 0; }},
   {.need = {lasting_changes_format, "hang_timeout for a native service"},
    .in_service = has_native_hang_timeout},
   {.need = {lasting_changes_format, "calendars of products"},

@@ -291,6 +291,13 @@ std::vector<task_option> command_options() {
          resources_in(to).set_gpus(static_cast<uint32_t>(n));
        });
      }},
+    {"nodes", "N",
+     "run the command on N nodes at once, which start, fail and resume "
+     "together; resources apply to each node",
+     [](spec& to, option_value x) {
+       return set_parsed(parse_up_to_1000(x),
+                         [&](auto n) { to.mutable_exec()->set_nodes(n); });
+     }},
     {"input", "PATH",
      "copy this file or folder into the command's working folder",
      [](spec& to, option_value x) {

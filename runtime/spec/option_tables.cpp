@@ -4,6 +4,7 @@
 #include "runtime/spec/option_tables.hpp"
 
 #include "runtime/spec/dependencies.hpp"
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/spec/pool_rule.hpp"
@@ -179,6 +180,8 @@ constexpr option_field fields[] = {
   {"ram",             "exec.resources.ram_bytes",     same_result,  next_attempt, commands, basis},
   {"ram_max",         "exec.resources.ram_max_bytes", same_result,  next_attempt, commands, basis, {"ram"}},
   {"gpus",            "exec.resources.gpus",          same_result,  next_attempt, commands},
+  {"nodes",           "exec.nodes",                   same_result,  next_attempt, commands, plain, {}, check_gang},
+  {"",                "exec.ends_with_first_rank",    other_result},
   {"",                "exec.limits",                  same_result},
   {"memory",          "exec.limits.memory_bytes",     same_result,  next_attempt, commands},
   {"memory_max",      "exec.limits.memory_max_bytes", same_result,  next_attempt, commands, basis, {"memory"}},
@@ -219,6 +222,9 @@ constexpr option_field only_in_changes[] = {
 } // namespace option_rows
 
 constexpr worker_capability capability_rows[] = {
+  {runs_ranks_label,
+   [](auto& x) { return x.exec().nodes() > 0; },
+   "no connected worker supports --nodes; upgrade the workers"},
   {attempt_timeout_label,
    [](auto& x) { return x.timeouts().has_attempt(); },
    "no connected worker supports --attempt-timeout; upgrade one"},

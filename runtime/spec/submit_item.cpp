@@ -28,6 +28,7 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
     out.set_weight(size.slots);
   out.set_ram_mib(size.ram_mib);
   out.set_gpus(size.gpus);
+  out.set_nodes(x.exec().nodes());
   out.set_idempotency_key(x.idempotency_key());
   if (starts_later(x)) {
     using google::protobuf::util::TimeUtil;

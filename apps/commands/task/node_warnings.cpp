@@ -60,7 +60,8 @@ void warn_of_unknown_node(context& ctx, const proto::NodesReply& all,
     names.push_back(x.name());
   if (names.empty() || std::ranges::count(names, node) > 0)
     return;
-  auto meant = nearest(node, names);
+  auto is_number = node.find_first_not_of("0123456789") == std::string::npos;
+  auto meant = is_number ? "--nodes " + node : nearest(node, names);
   ctx.complain(
     "warning: there is no node " + in_quotes(node)
     + ", so the task waits for one"
@@ -73,7 +74,8 @@ void warn_of_nodes(context& ctx, const proto::TaskSpec& spec, bool is_quiet) {
   auto limit = spec.exec().limits().memory_bytes();
   auto has_resources = !is_quiet && asks_for_resources(spec);
   auto has_node = !is_quiet && !spec.node().empty();
-  if (limit == 0 && !has_resources && !has_node)
+  auto nodes = is_quiet ? 0 : spec.exec().nodes();
+  if (limit == 0 && !has_resources && !has_node && nodes < 2)
     return;
   proto::Request request;
   request.mutable_nodes();
@@ -82,6 +84,13 @@ void warn_of_nodes(context& ctx, const proto::TaskSpec& spec, bool is_quiet) {
   warn_of_memory(ctx, all, limit);
   if (has_resources)
     warn_of_resources(ctx, all, spec);
+  if (auto workers
+      = std::ranges::count(all.nodes(), true, &proto::Node::worker);
+      workers > 0 && workers < nodes && all.fleets().empty())
+    ctx.complain(
+      "warning: the task needs " + std::to_string(nodes)
+      + " nodes, and will wait until more workers join; the cluster has "
+      + std::to_string(workers));
   if (has_node)
     warn_of_unknown_node(ctx, all, spec.node());
 }

@@ -88,6 +88,7 @@ class CommandOptions(TaskOptions, total=False):
     ram: Size | None
     ram_max: Size | None
     gpus: int | None
+    nodes: int | None
     env: Mapping[str, Word] | None
     private_env: Mapping[str, Word] | None
     secret: str | Iterable[str] | None
@@ -173,6 +174,7 @@ FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
     "ram": ("exec.resources.ramBytes", size),
     "ram_max": ("exec.resources.ramMaxBytes", size),
     "gpus": ("exec.resources.gpus", word),
+    "nodes": ("exec.nodes", count),
     "env": ("exec.env", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
     "private_env": ("exec.privateEnv", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
     "secret": ("exec.secrets", words),
