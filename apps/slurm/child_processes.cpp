@@ -5,6 +5,7 @@
 
 #include <fcntl.h>
 #include <spawn.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -124,6 +125,32 @@ result<unique_fd> open_output(const std::string& path, bool appends) {
 
 result<unique_fd> open_input(const std::string& path) {
   return open_stream(path, O_RDONLY);
+}
+
+result<std::pair<unique_fd, unique_fd>> create_pipe() {
+  std::array<int, 2> ends{};
+  if (pipe2(ends.data(), O_CLOEXEC) != 0)
+    return error{ec::system_failure,
+                 std::string{"cannot create a pipe: "} + std::strerror(errno)};
+  return std::pair{unique_fd{ends[0]}, unique_fd{ends[1]}};
+}
+
+void read_chunks(int fd, const std::function<bool(std::string_view)>& f) {
+  std::array<char, 16'384> buffer{};
+  for (ssize_t n = 0; (n = read(fd, buffer.data(), buffer.size())) > 0;)
+    if (!f(std::string_view{buffer.data(), static_cast<size_t>(n)}))
+      return;
+}
+
+void copy_input(std::vector<unique_fd> pipes) {
+  read_chunks(STDIN_FILENO, [&](std::string_view chunk) {
+    std::erase_if(pipes, [&](auto& x) { return !write_fully(x.get(), chunk); });
+    return !pipes.empty();
+  });
+}
+
+int exit_code_of(int status) {
+  return WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
 }
 
 bool write_fully(int fd, std::string_view bytes) {

@@ -10,6 +10,9 @@
 
 #include <array>
 #include <chrono>
+#include <functional>
+#include <utility>
+#include <vector>
 
 // How the wrapper of a job and `srun` start programs and pass signals on.
 
@@ -40,6 +43,19 @@ result<pid_t> start_program(const words& argv, const variables& environment,
 result<unique_fd> open_output(const std::string& path, bool appends);
 
 result<unique_fd> open_input(const std::string& path);
+
+/// Creates a pipe, and returns its read end and write end.
+result<std::pair<unique_fd, unique_fd>> create_pipe();
+
+/// Copies standard input to each of *pipes* until it ends, or nobody reads.
+void copy_input(std::vector<unique_fd> pipes);
+
+/// Calls *f* with each chunk read from *fd*, until the end or *f* returns
+/// false.
+void read_chunks(int fd, const std::function<bool(std::string_view)>& f);
+
+/// Returns the exit code that a shell would show for a wait status.
+int exit_code_of(int status);
 
 /// Writes all of *bytes*, and returns whether that has worked.
 bool write_fully(int fd, std::string_view bytes);

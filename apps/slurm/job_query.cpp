@@ -38,7 +38,11 @@ bool is_selected(const job_filter& filter, const job_record& x) {
          && (has(filter.users, "user") || has(filter.users, "owner")
              || has(filter.users, "uid"))
          && has(filter.names, "name") && has(filter.states, "state")
-         && has(filter.partitions, "partition") && has(filter.nodes, "node");
+         && has(filter.partitions, "partition")
+         && (filter.nodes.empty()
+             || std::ranges::any_of(
+               split_list(value_in(x.fields, "node")),
+               [&](auto& node) { return matches_filter(filter.nodes, node); }));
 }
 
 /// Calls *visit* for each task of all pages of a list.
@@ -130,7 +134,8 @@ result<std::vector<job_record>> job_records_of(session& self, proto::Task x,
       return std::vector<job_record>{};
     view.indexes = {indexes[piece]};
   }
-  if (!is_slurm_job(x) || (!x.has_pieces() && !view.indexes.empty()))
+  if (!is_slurm_job(x) || x.has_rank()
+      || (!x.has_pieces() && !view.indexes.empty()))
     return std::vector<job_record>{};
   if (!x.has_pieces() || (filter.keeps_arrays_whole && view.indexes.empty()))
     return std::vector{describe_job(x, now)};
@@ -238,7 +243,8 @@ result<> add_hosts(session& self, std::vector<job_record>& jobs) {
   for (auto& x : cluster.value().nodes())
     hosts[x.name()] = x.host();
   for (auto& x : jobs)
-    x.fields["host"] = value_in(hosts, x.fields["node"], x.fields["node"]);
+    x.fields["host"]
+      = value_in(hosts, x.fields["batchnode"], x.fields["batchnode"]);
   return ok();
 }
 

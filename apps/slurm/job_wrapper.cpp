@@ -5,6 +5,7 @@
 #include "apps/slurm/child_processes.hpp"
 #include "apps/slurm/job_query.hpp"
 #include "apps/slurm/step_registry.hpp"
+#include "apps/slurm/step_server.hpp"
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/os/files.hpp"
@@ -67,7 +68,11 @@ public:
     folder_ = std::filesystem::path{get("COPPICE_ATTEMPT_FOLDER")} / "slurm";
     set_variables(id.value());
     auto argv = prepare_script();
-    auto opened = argv ? open_streams() : argv.error();
+    umask(static_cast<mode_t>(parse_number(get(umask_variable)).value_or(022)));
+    auto served = argv ? serve_steps() : argv.error();
+    if (served && rank() > 0)
+      return await_stop();
+    auto opened = served ? open_streams() : served.error();
     if (!opened)
       return opened.error();
     argv.value().insert(argv.value().end(), args.begin() + 3, args.end());
@@ -87,13 +92,26 @@ private:
     return value_in(environment_, name);
   }
 
+  uint32_t rank() const {
+    return static_cast<uint32_t>(parse_number(get("COPPICE_RANK")).value_or(0));
+  }
+
+  words read_hosts() const {
+    words out;
+    std::ifstream file{get("COPPICE_HOSTFILE")};
+    for (std::string line; std::getline(file, line);)
+      out.push_back(line);
+    return out;
+  }
+
   void set_variables(const task_id& id) {
     // Attempts that a node refused to start do not count as restarts.
     auto earlier = parse_number(get("COPPICE_ATTEMPT")).value_or(1) - 1;
     auto task = earlier > 0 ? fetch_own_task(to_string(id), 10s) : std::nullopt;
     auto own = instance_variables(
       {id, own_host(),
-       task ? count_past_runs(*task) : static_cast<uint32_t>(earlier)},
+       task ? count_past_runs(*task) : static_cast<uint32_t>(earlier),
+       read_hosts(), rank()},
       environment_);
     own["SLURM_JOB_UID"] = std::to_string(getuid());
     own["SLURM_JOB_GID"] = std::to_string(getgid());
@@ -121,8 +139,25 @@ private:
     return argv;
   }
 
+  result<> serve_steps() {
+    if (!environment_.contains("COPPICE_HOSTFILE"))
+      return ok();
+    auto started = step_server::start(folder_, environment_);
+    if (!started)
+      return started.error();
+    server_ = started.value();
+    return ok();
+  }
+
+  /// Only the first node of a job runs its script.
+  int await_stop() const {
+    while (!next_signal(1h).is_stop)
+      continue;
+    server_->await_parts();
+    return 0;
+  }
+
   result<> open_streams() {
-    umask(static_cast<mode_t>(parse_number(get(umask_variable)).value_or(022)));
     auto values = file_pattern_values(environment_);
     auto input = open_input(fill_file_pattern(
       value_in(environment_, input_variable, "none"), values));
@@ -225,6 +260,7 @@ private:
 
   variables environment_ = own_environment();
   std::filesystem::path folder_;
+  std::optional<step_server> server_;
   unique_fd input_;
   unique_fd output_;
   unique_fd errors_;

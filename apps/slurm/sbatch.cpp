@@ -104,7 +104,7 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
     if (okay && args.value().has(name))
       okay = usage_error("--" + name + " does not work in a Slurm job");
   // These options would not update the SLURM_* variables that `srun` relies on.
-  for (auto& name : split_list("cpus weight ram gpus", " "))
+  for (auto& name : split_list("cpus weight ram gpus nodes", " "))
     if (okay && args.value().has(name))
       okay = usage_error("instead of --" + name + ", use an #SBATCH line");
   if (okay && args.value().has("attempts")
@@ -229,7 +229,9 @@ command_result sbatch(session& self, const parsed_options& command_line) {
     return spec.error();
   auto& options = combined.value();
   if (options.has("test-only")) {
-    self.report("Job would use " + std::to_string(spec.value().weight())
+    self.report("Job would use "
+                + std::to_string(spec.value().weight()
+                                 * std::max(spec.value().exec().nodes(), 1u))
                 + " processors; it was not submitted");
     return 0;
   }

@@ -89,4 +89,13 @@ command_result srun_as_job(session& self, const parsed_options& options);
 ///             its arguments.
 command_result wrap_job(session& self, const words& args);
 
+/// Stands in for an `srun` on another node of the job: passes on input and
+/// signals, prints its output, and exits with its code.
+/// @param args The rank, a name for the step, and the arguments of that `srun`.
+command_result reach_node(session& self, const words& args);
+
+/// Connects its standard input and output to a step of this node's wrapper.
+/// @param args The attempt of the job, and the name of the step.
+command_result relay_step(const words& args);
+
 } // namespace coppice::slurm

@@ -24,7 +24,7 @@ constexpr auto slurm_help
     "       coppice slurm link FOLDER\n"
     "\n"
     "The commands take Slurm's options, and print what Slurm prints. Each job\n"
-    "runs on a single node, in a folder that the node must share with you.\n"
+    "runs in a folder that its nodes must share with you.\n"
     "\n"
     "'link' creates the seven commands in FOLDER. With that folder in your "
     "PATH,\n"
@@ -84,6 +84,10 @@ command_result dispatch(session& self, const std::string& name,
     return run_parsed(self, *x, args);
   if (name == "wrap")
     return wrap_job(self, args);
+  if (name == "reach")
+    return reach_node(self, args);
+  if (name == "relay")
+    return relay_step(args);
   if (name == "link" && args.size() == 1 && !args[0].starts_with('-')) {
     auto linked = create_links(args[0], command_names());
     return linked ? command_result{0} : linked.error();

@@ -3,6 +3,7 @@
 
 #include "apps/slurm/child_processes.hpp"
 #include "apps/slurm/session.hpp"
+#include "apps/slurm/step_parts.hpp"
 #include "apps/slurm/step_registry.hpp"
 #include "config/slurm/job_values.hpp"
 #include "config/slurm/job_variables.hpp"
@@ -20,31 +21,13 @@
 #include <thread>
 #include <utility>
 
-// Starts the tasks of a step as local processes.
+// Starts the tasks of a step that belong on this node, as local processes.
 
 namespace coppice::slurm {
 
 namespace {
 
 using namespace std::chrono_literals;
-
-/// Creates a pipe, and returns its read end and write end.
-result<std::pair<unique_fd, unique_fd>> create_pipe() {
-  std::array<int, 2> ends{};
-  if (pipe2(ends.data(), O_CLOEXEC) != 0)
-    return error{ec::system_failure,
-                 std::string{"cannot create a pipe: "} + std::strerror(errno)};
-  return std::pair{unique_fd{ends[0]}, unique_fd{ends[1]}};
-}
-
-/// Calls *f* with each chunk read from *fd*, until the end or *f* returns
-/// false.
-void read_chunks(int fd, const auto& f) {
-  std::array<char, 16'384> buffer{};
-  for (ssize_t n = 0; (n = read(fd, buffer.data(), buffer.size())) > 0;)
-    if (!f(std::string_view{buffer.data(), static_cast<size_t>(n)}))
-      return;
-}
 
 void copy_with_label(unique_fd from, unique_fd to, const std::string& label) {
   constexpr size_t max_line_bytes = 65'536;
@@ -65,13 +48,6 @@ void copy_with_label(unique_fd from, unique_fd to, const std::string& label) {
     flush();
 }
 
-void copy_input(std::vector<unique_fd> tasks) {
-  read_chunks(STDIN_FILENO, [&](std::string_view chunk) {
-    std::erase_if(tasks, [&](auto& x) { return !write_fully(x.get(), chunk); });
-    return !tasks.empty();
-  });
-}
-
 class step_runner {
 public:
   step_runner(session& self, const parsed_options& options, step_plan plan)
@@ -79,18 +55,17 @@ public:
       options_(options),
       plan_(std::move(plan)) {}
 
-  command_result run(step_registry& registry) {
-    auto gpus = await_resources(registry);
-    block_signals();
-    auto step = registry.add_step();
-    for (uint32_t task = 0; task < plan_.tasks && code_ == 0; ++task)
+  /// @pre Signals are blocked.
+  command_result run(const step_part& part) {
+    for (auto task : tasks_of_part(plan_, part.index))
       if (auto started
           = start_task(task, task_environment(options_, job_environment_, plan_,
-                                              step, task, gpus));
+                                              part, task));
           !started) {
         self_.report("error: " + started.error().message);
         code_ = 2;
         signal_tasks(SIGKILL);
+        break;
       }
     if (!inputs_.empty())
       std::thread{copy_input, std::move(inputs_)}.detach();
@@ -101,22 +76,6 @@ public:
   }
 
 private:
-  std::vector<uint32_t> await_resources(step_registry& registry) {
-    auto id = value_in(job_environment_, "SLURM_JOB_ID");
-    for (auto polls = 0;; ++polls) {
-      if (auto gpus = registry.try_to_take(plan_)) {
-        if (polls > 0 && !options_.has("quiet"))
-          self_.report("Step created for job " + id);
-        return *gpus;
-      }
-      if (polls == 0 && !options_.has("quiet"))
-        self_.report("Job " + id
-                     + " step creation temporarily disabled, retrying "
-                       "(Requested nodes are busy)");
-      std::this_thread::sleep_for(100ms);
-    }
-  }
-
   result<unique_fd> input_of(uint32_t task,
                              const std::map<char, std::string>& values) {
     auto name = options_.text("input", "all");
@@ -138,10 +97,8 @@ private:
     auto pattern = options_.text(
       stream == 2 && options_.has("error") ? "error" : "output", "all");
     auto path = fill_file_pattern(pattern, values);
-    auto appends
-      = lower_case(options_.text("open-mode", value_in(job_environment_,
-                                                       open_mode_variable)))
-          .starts_with('a');
+    auto appends = appends_output(options_, job_environment_)
+                   || (is_part_ && is_shared_output(pattern));
     auto file = lower_case(pattern) == "all"
                   ? unique_fd{fcntl(stream, F_DUPFD_CLOEXEC, 3)}
                   : open_output(path, !opened_.insert(path).second || appends);
@@ -192,7 +149,10 @@ private:
     while (!tasks_.empty()) {
       auto signal = next_signal(1s);
       if (signal.number != 0 && signal.number != SIGCHLD && !signal.is_stop)
-        signal_tasks(signal.number);
+        signal_tasks(signal.number
+                     - (is_part_ && signal.number > step_signal_offset
+                          ? step_signal_offset
+                          : 0));
       auto overdue = std::chrono::steady_clock::now() - began
                      - std::chrono::seconds{plan_.time_limit};
       if (plan_.time_limit > 0 && overdue > 0s && (!is_late || overdue > 30s)) {
@@ -214,8 +174,7 @@ private:
                  + (is_signal ? strsignal(WTERMSIG(status))
                               : "Exited with exit code "
                                   + std::to_string(WEXITSTATUS(status))));
-    code_ = std::max(code_,
-                     is_signal ? 128 + WTERMSIG(status) : WEXITSTATUS(status));
+    code_ = std::max(code_, exit_code_of(status));
     if (options_.text("kill-on-bad-exit", "0") != "0")
       signal_tasks(SIGKILL);
   }
@@ -224,6 +183,9 @@ private:
   const parsed_options& options_;
   step_plan plan_;
   variables job_environment_ = own_environment();
+
+  /// Another `srun` has started this one; see `run_parts`.
+  bool is_part_ = job_environment_.contains(part_variable);
   /// The numbers of the running tasks, by process id.
   std::map<pid_t, uint32_t> tasks_;
   /// Write ends of the pipes that copy standard input to the tasks.
@@ -234,6 +196,25 @@ private:
   std::set<std::string> opened_;
   int code_ = 0;
 };
+
+/// Waits until other steps have freed enough on enough nodes.
+std::vector<step_part>
+await_resources(session& self, const parsed_options& options,
+                const step_plan& plan, step_registry& registry) {
+  auto id = value_in(own_environment(), "SLURM_JOB_ID");
+  for (auto polls = 0;; ++polls) {
+    if (auto parts = registry.try_to_take(plan); !parts.empty()) {
+      if (polls > 0 && !options.has("quiet"))
+        self.report("Step created for job " + id);
+      return parts;
+    }
+    if (polls == 0 && !options.has("quiet"))
+      self.report("Job " + id
+                  + " step creation temporarily disabled, retrying "
+                    "(Requested nodes are busy)");
+    std::this_thread::sleep_for(100ms);
+  }
+}
 
 } // namespace
 
@@ -249,8 +230,19 @@ command_result srun(session& self, const parsed_options& options) {
   if (auto folder = options.text("chdir", "."); chdir(folder.c_str()) != 0)
     return error{ec::system_failure,
                  "cannot enter " + folder + ": " + std::strerror(errno)};
+  if (auto part = parse_step_part(value_in(own_environment(), part_variable))) {
+    follow_parent();
+    return step_runner{self, options, plan.value()}.run(*part);
+  }
   self.warn(plan.value().warning);
-  return step_runner{self, options, plan.value()}.run(registry.value());
+  auto parts = await_resources(self, options, plan.value(), registry.value());
+  block_signals();
+  auto step = registry.value().add_step();
+  for (auto& part : parts)
+    part.step = step;
+  if (parts[0].ranks != std::vector{own_rank()})
+    return run_parts(options, plan.value(), parts);
+  return step_runner{self, options, plan.value()}.run(parts[0]);
 }
 
 } // namespace coppice::slurm

@@ -20,6 +20,9 @@ constexpr off_t cpu_locks_offset = 1;
 constexpr off_t gpu_locks_offset = 10'000;
 constexpr off_t step_locks_offset = 20'000;
 
+/// Distance between the locks for the processors and GPUs of two nodes.
+constexpr off_t node_locks_stride = off_t{1} << 40;
+
 } // namespace
 
 result<step_registry>
@@ -51,18 +54,39 @@ std::vector<uint32_t> step_registry::take_free(off_t first, size_t total,
 }
 
 std::optional<std::vector<uint32_t>>
-step_registry::try_to_take(const step_plan& x) {
+step_registry::take_on(uint32_t rank, const step_plan& x) const {
   std::vector<uint32_t> gpus(x.gpus);
   std::iota(gpus.begin(), gpus.end(), 0);
   if (x.overlaps)
     return gpus;
+  auto base = rank * node_locks_stride;
+  gpus = take_free(base + gpu_locks_offset, x.job_gpus.size(), x.gpus);
+  if (gpus.size() == x.gpus
+      && take_free(base + cpu_locks_offset, x.job_cpus, x.cpus).size()
+           == x.cpus)
+    return gpus;
+  lock(F_SETLK, F_UNLCK, base + cpu_locks_offset,
+       step_locks_offset - cpu_locks_offset);
+  return std::nullopt;
+}
+
+std::vector<step_part> step_registry::try_to_take(const step_plan& x) {
+  std::vector<step_part> out;
+  std::vector<uint32_t> ranks;
   lock(F_SETLKW, F_WRLCK, registry_guard);
-  gpus = take_free(gpu_locks_offset, x.job_gpus.size(), x.gpus);
-  auto has_all
-    = gpus.size() == x.gpus
-      && take_free(cpu_locks_offset, x.job_cpus, x.cpus).size() == x.cpus;
-  lock(F_SETLK, F_UNLCK, registry_guard, has_all ? 1 : step_locks_offset);
-  return has_all ? std::optional{gpus} : std::nullopt;
+  for (auto rank : x.candidates)
+    if (auto gpus = out.size() < x.nodes ? take_on(rank, x) : std::nullopt) {
+      out.push_back(
+        {0, {}, static_cast<uint32_t>(out.size()), std::move(*gpus)});
+      ranks.push_back(rank);
+    }
+  if (out.size() < x.nodes)
+    out.clear();
+  // A length of 0 means all locks of this process.
+  lock(F_SETLK, F_UNLCK, registry_guard, out.empty() ? 0 : 1);
+  for (auto& part : out)
+    part.ranks = ranks;
+  return out;
 }
 
 uint32_t step_registry::add_step() {

@@ -22,9 +22,10 @@ public:
   static result<step_registry> open_in(const std::filesystem::path& folder);
 
   /// Reserves the processors and GPUs of a step until this process ends.
-  /// @returns The indexes of its GPUs among the job's, or `nullopt` if the step
-  ///          must wait.
-  std::optional<std::vector<uint32_t>> try_to_take(const step_plan& x);
+  /// @returns A part for each of its nodes, without the number of the step;
+  /// none
+  ///          if the step must wait.
+  std::vector<step_part> try_to_take(const step_plan& x);
 
   /// Registers this process as the next step, and returns the step's number.
   uint32_t add_step();
@@ -39,6 +40,10 @@ private:
 
   std::vector<uint32_t> take_free(off_t first, size_t total,
                                   size_t wanted) const;
+
+  /// Returns the GPUs that the step has got on a node, if that has enough free.
+  std::optional<std::vector<uint32_t>> take_on(uint32_t rank,
+                                               const step_plan& x) const;
 
   unique_fd file_;
 };

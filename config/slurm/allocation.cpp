@@ -3,10 +3,12 @@
 
 #include "config/slurm/allocation.hpp"
 
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
+#include <functional>
 
 namespace coppice::slurm {
 
@@ -18,8 +20,12 @@ error cannot_submit(const std::string& why) {
   return {ec::conflict, "Batch job submission failed: " + why};
 }
 
-error needs_several_nodes(const std::string& why) {
-  return {ec::conflict, "Coppice runs each job on a single node, but " + why};
+error not_available(const std::string& why) {
+  return cannot_submit("Requested node configuration is not available: " + why);
+}
+
+uint32_t divide_up(uint32_t x, uint32_t y) {
+  return (x + y - 1) / y;
 }
 
 bool has_label(const proto::Node& x, const std::string& label) {
@@ -44,8 +50,11 @@ std::string label_for_feature(const node_list& nodes, const std::string& name) {
 class allocation_planner {
 public:
   allocation_planner(const parsed_options& options,
-                     const proto::NodesReply& cluster)
-    : options_(options) {
+                     const proto::NodesReply& cluster,
+                     const task_request& asked, uint32_t nodes)
+    : options_(options),
+      asked_(asked) {
+    out_.nodes = nodes;
     for (auto& x : cluster.nodes())
       if (x.worker())
         workers_.push_back(&x);
@@ -69,9 +78,11 @@ private:
   enum class fit { yes, unknown, no };
 
   result<> count_tasks() {
-    auto tasks = parse_task_count(options_, 1);
-    auto gpus
-      = tasks ? parse_gpu_options(options_, tasks.value()) : tasks.error();
+    auto tasks = asked_.tasks > 0
+                   ? asked_.tasks
+                   : std::max(asked_.tasks_per_node, 1u) * out_.nodes;
+    auto gpus = parse_gpu_options(options_, tasks_in_block(tasks, out_.nodes),
+                                  out_.nodes);
     if (!gpus)
       return gpus.error();
     out_.gpus = gpus.value();
@@ -85,12 +96,13 @@ private:
         return count.error();
       value = count.value();
     }
-    out_.tasks = std::max(tasks.value(), n["ntasks-per-gpu"] * out_.gpus.count);
+    out_.tasks
+      = std::max(tasks, n["ntasks-per-gpu"] * out_.gpus.count * out_.nodes);
     auto slots = std::max<uint64_t>(
-      {uint64_t{out_.tasks} * n["cpus-per-task"],
+      {uint64_t{tasks_in_block(out_.tasks, out_.nodes)} * n["cpus-per-task"],
        uint64_t{out_.gpus.count} * n["cpus-per-gpu"], n["mincpus"]});
     if (slots > 1'000)
-      return needs_several_nodes("this one asks for more than 1000 CPUs");
+      return not_available("a job can have at most 1000 CPUs on a node");
     out_.slots = static_cast<uint32_t>(slots);
     return ok();
   }
@@ -133,9 +145,9 @@ private:
     auto excluded = expand_hosts(options_.text("exclude"));
     if (!wanted || !excluded)
       return invalid_option(wanted ? "exclude" : "nodelist");
-    if (wanted->size() > 1)
-      return needs_several_nodes("--nodelist names "
-                                 + std::to_string(wanted->size()));
+    if (!wanted->empty() && wanted->size() != out_.nodes)
+      return not_available("--nodelist must name all "
+                           + std::to_string(out_.nodes) + " nodes of the job");
     words unknown;
     for (auto& name : *excluded)
       if (auto* node = find_node(name); !node)
@@ -147,12 +159,24 @@ private:
                               + in_quotes(compress_hosts(unknown)));
     if (wanted->empty())
       return ok();
-    auto* node = find_node(wanted->front());
-    if (!node)
-      return cannot_submit("Invalid node name specified: "
-                           + in_quotes(wanted->front()));
-    out_.node = node->name();
-    std::erase_if(nodes_, [&](auto* x) { return x != node; });
+    return keep_only(*wanted);
+  }
+
+  result<> keep_only(const words& names) {
+    node_list kept;
+    for (auto& name : names)
+      if (!kept.emplace_back(find_node(name)))
+        return cannot_submit("Invalid node name specified: " + in_quotes(name));
+    auto is_other = [&](auto* x) { return std::ranges::count(kept, x) == 0; };
+    if (kept.size() == 1)
+      out_.node = kept[0]->name();
+    for (auto* x : nodes_)
+      if (kept.size() > 1 && is_other(x))
+        out_.excluded_nodes.push_back(x->name());
+    if (kept.size() > 1 && may_grow_)
+      out_.warnings.emplace_back(
+        "--nodelist does not keep the job off workers that join later");
+    std::erase_if(nodes_, is_other);
     return ok();
   }
 
@@ -169,9 +193,11 @@ private:
     return has_enough ? fit::yes : fit::no;
   }
 
+  /// Returns whether enough of *nodes* fit at least as well as *wanted*.
   bool has_fit(const node_list& nodes, fit wanted) const {
-    return std::ranges::any_of(nodes,
-                               [&](auto* x) { return fit_of(*x) == wanted; });
+    return std::ranges::count_if(nodes,
+                                 [&](auto* x) { return fit_of(*x) <= wanted; })
+           >= (wanted == fit::no ? 1 : out_.nodes);
   }
 
   /// Chooses the first set of labels among those whose nodes fit best, and
@@ -247,18 +273,23 @@ private:
     auto size = to_string(resources{out_.slots, out_.ram_mib, out_.gpus.count});
     auto is_exclusive
       = options_.has("exclusive") && options_.text("exclusive").empty();
-    if (nodes_.empty() && (!may_grow_ || is_exclusive || wants_all_ram_))
-      return cannot_submit(
-        "Requested node configuration is not available: no single node has "
-        + size);
-    if (nodes_.empty())
-      out_.warnings.push_back("the job waits until a node has " + size);
+    auto count = std::to_string(out_.nodes);
+    auto has_too_few = nodes_.size() < out_.nodes;
+    if (has_too_few && (!may_grow_ || is_exclusive || wants_all_ram_))
+      return not_available((out_.nodes == 1
+                              ? "no single node has "
+                              : "fewer than " + count + " nodes have ")
+                           + size);
+    if (has_too_few)
+      out_.warnings.push_back(
+        "the job waits until "
+        + (out_.nodes == 1 ? "a node has " : count + " nodes have ") + size);
     if (options_.has("exclusive") && !is_exclusive)
       out_.warnings.emplace_back(
         "--exclusive with a value has no effect on Coppice");
     if (is_exclusive) {
-      out_.slots = std::min(
-        std::ranges::max(nodes_, {}, &proto::Node::slots)->slots(), 1'000u);
+      std::ranges::sort(nodes_, std::greater{}, &proto::Node::slots);
+      out_.slots = std::min(nodes_[out_.nodes - 1]->slots(), 1'000u);
       std::erase_if(nodes_, [this](auto* x) { return fit_of(*x) == fit::no; });
     }
     for (auto* x : wants_all_ram_ ? nodes_ : node_list{})
@@ -268,7 +299,7 @@ private:
   }
 
   void warn_of_unknown_size() {
-    if (nodes_.empty() || has_fit(nodes_, fit::yes))
+    if (nodes_.size() < out_.nodes || has_fit(nodes_, fit::yes))
       return;
     out_.is_provisional = std::ranges::any_of(
       nodes_, [](auto* x) { return x->state() == "healthy"; });
@@ -279,6 +310,7 @@ private:
   }
 
   const parsed_options& options_;
+  task_request asked_;
   node_list workers_;
   /// The workers that meet the options so far.
   node_list nodes_;
@@ -314,7 +346,7 @@ result<uint32_t> parse_count_option(const parsed_options& options,
 }
 
 result<gpu_request> parse_gpu_options(const parsed_options& options,
-                                      uint32_t tasks) {
+                                      uint32_t tasks, uint32_t nodes) {
   gpu_request out;
   for (const std::string name :
        {"gres", "gpus", "gpus-per-node", "gpus-per-task"}) {
@@ -326,35 +358,87 @@ result<gpu_request> parse_gpu_options(const parsed_options& options,
                                  "specification: write gpu[:TYPE][:COUNT]"};
     if (!x)
       return invalid_option(name);
-    out.count
-      = std::max(out.count, x->count * (name == "gpus-per-task" ? tasks : 1));
+    out.count = std::max(out.count,
+                         name == "gpus"
+                           ? divide_up(x->count, nodes)
+                           : x->count * (name == "gpus-per-task" ? tasks : 1));
     if (!x->type.empty())
       out.type = x->type;
   }
   return out;
 }
 
-result<uint32_t> parse_task_count(const parsed_options& options,
-                                  uint32_t fallback) {
-  auto range = options.text("nodes", "1");
-  auto nodes = parse_number(range.substr(0, range.find('-')));
-  if (!nodes || *nodes == 0)
-    return invalid_option("nodes");
-  if (*nodes > 1)
-    return needs_several_nodes("--nodes is " + std::to_string(*nodes));
+result<task_request> parse_task_request(const parsed_options& options) {
+  task_request out;
+  if (auto range = options.text("nodes"); options.has("nodes")) {
+    auto dash = range.find('-');
+    auto min = parse_number(range.substr(0, dash)).value_or(0);
+    if (min == 0)
+      return invalid_option("nodes");
+    out.min_nodes = static_cast<uint32_t>(min);
+    out.max_nodes = static_cast<uint32_t>(
+      std::max(parse_number(range.substr(dash + 1)).value_or(0), min));
+  }
   auto per_node = parse_count_option(options, "ntasks-per-node", 0);
-  auto tasks
-    = per_node ? parse_count_option(
-        options, "ntasks", per_node.value() > 0 ? per_node.value() : fallback)
-               : per_node;
-  if (tasks && per_node.value() > 0 && tasks.value() > per_node.value())
-    return needs_several_nodes("--ntasks is more than --ntasks-per-node");
-  return tasks;
+  auto tasks = per_node ? parse_count_option(options, "ntasks", 0) : per_node;
+  if (!tasks)
+    return tasks.error();
+  out.tasks = tasks.value();
+  out.tasks_per_node = per_node.value();
+  if (out.tasks == 0)
+    return out;
+  // Slurm uses no more nodes than there are tasks.
+  out.min_nodes = std::min(out.min_nodes, out.tasks);
+  if (out.tasks_per_node > 0)
+    out.min_nodes
+      = std::max(out.min_nodes, divide_up(out.tasks, out.tasks_per_node));
+  if (out.max_nodes > 0 && out.min_nodes > out.max_nodes)
+    return error{ec::conflict,
+                 "--ntasks is more than --nodes times --ntasks-per-node"};
+  return out;
+}
+
+uint32_t tasks_in_block(uint32_t tasks, uint32_t nodes, uint32_t index) {
+  return tasks / nodes + (index < tasks % nodes ? 1 : 0);
+}
+
+std::string describe_blocks(uint32_t tasks, uint32_t nodes) {
+  words out;
+  for (auto [size, count] : {std::pair{tasks / nodes + 1, tasks % nodes},
+                             {tasks / nodes, nodes - tasks % nodes}})
+    if (count > 0)
+      out.push_back(std::to_string(size)
+                    + (count > 1 ? "(x" + std::to_string(count) + ')' : ""));
+  return join_list(out);
 }
 
 result<allocation> plan_allocation(const parsed_options& options,
                                    const proto::NodesReply& cluster) {
-  return allocation_planner{options, cluster}.plan();
+  auto request = parse_task_request(options);
+  if (!request)
+    return request.error();
+  auto& asked = request.value();
+  auto listed = expand_hosts(options.text("nodelist")).value_or(words{}).size();
+  auto nodes = std::max({asked.min_nodes, static_cast<uint32_t>(listed), 1u});
+  if (nodes > max_gang_nodes)
+    return not_available("a job can have at most 1000 nodes");
+  if ((asked.max_nodes > 0 && nodes > asked.max_nodes)
+      || (asked.tasks > 0 && nodes > asked.tasks))
+    return not_available(
+      "--nodelist names more nodes than --nodes or --ntasks allows");
+  auto out = allocation_planner{options, cluster, asked, nodes}.plan();
+  // Tasks and GPUs that are too many for these nodes may fit on more.
+  auto parts
+    = asked.tasks > 0
+        ? asked.tasks
+        : parse_gpus(options.text("gpus")).value_or(gpu_request{}).count;
+  auto limit = std::min({parts, static_cast<uint32_t>(cluster.nodes_size()),
+                         asked.max_nodes > 0 ? asked.max_nodes : max_gang_nodes,
+                         max_gang_nodes});
+  while (!out && ++nodes <= limit)
+    if (auto wider = allocation_planner{options, cluster, asked, nodes}.plan())
+      out = std::move(wider);
+  return out;
 }
 
 } // namespace coppice::slurm

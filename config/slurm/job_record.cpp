@@ -111,6 +111,14 @@ std::string plain_text(const proto::TaskSpec& spec, const std::string& text) {
   return filled ? filled.value() : text;
 }
 
+/// Returns the nodes of the latest attempt, in the order of their ranks.
+words nodes_of(const proto::Task& x, const proto::Attempt& last) {
+  words out;
+  for (auto& rank : x.gang().ranks())
+    out.push_back(rank.node());
+  return out.empty() ? words{last.node()} : out;
+}
+
 void add_times(const proto::Task& x, int64_t now, job_record& out) {
   auto& last = x.attempts().empty() ? proto::Attempt::default_instance()
                                     : *x.attempts().rbegin();
@@ -135,7 +143,9 @@ void add_times(const proto::Task& x, int64_t now, job_record& out) {
   auto expected_end = out.ended == 0 && has_started && out.time_limit > 0
                         ? out.started + out.time_limit
                         : out.ended;
-  auto cpu_seconds = elapsed * std::max(x.spec().weight(), 1u);
+  auto cpu_seconds = elapsed * std::max(x.spec().weight(), 1u)
+                     * std::max(x.spec().exec().nodes(), 1u);
+  auto nodes = join_list(nodes_of(x, last));
   out.fields.merge(variables{
     {"submit", date(out.submitted, "")},
     {"start", date(out.started, "Unknown")},
@@ -155,24 +165,32 @@ void add_times(const proto::Task& x, int64_t now, job_record& out) {
     {"totalcpu",
      format_slurm_duration(static_cast<int64_t>(last.cpu_ms() / 1'000), true)},
     {"peakmemory", std::to_string(last.peak_memory_bytes() >> 10) + 'K'},
-    {"node", has_started ? last.node() : ""},
-    {"nodelist", has_started ? last.node() : "None assigned"}});
+    {"batchnode", has_started ? last.node() : ""},
+    {"node", has_started ? nodes : ""},
+    {"nodelist", has_started ? nodes : "None assigned"}});
 }
 
 void add_resources(const proto::TaskSpec& x, const variables& env,
                    job_record& out) {
   auto& asked = x.exec().resources();
-  auto cpus = std::to_string(std::max({x.weight(), asked.cpus(), 1u}));
+  auto nodes = std::max(x.exec().nodes(), 1u);
+  auto cpus = std::to_string(std::max({x.weight(), asked.cpus(), 1u}) * nodes);
   auto memory = format_memory(asked.ram_bytes() >> 20);
   auto per_cpu = parse_number(value_in(env, "SLURM_MEM_PER_CPU"));
   auto gpus = std::to_string(asked.gpus());
-  auto tres = "cpu=" + cpus + (asked.gpus() > 0 ? ",gres/gpu=" + gpus : "")
-              + (asked.ram_bytes() > 0 ? ",mem=" + memory : "") + ",node=1";
+  auto tres
+    = "cpu=" + cpus
+      + (asked.gpus() > 0 ? ",gres/gpu=" + std::to_string(asked.gpus() * nodes)
+                          : "")
+      + (asked.ram_bytes() > 0
+           ? ",mem=" + format_memory((asked.ram_bytes() >> 20) * nodes)
+           : "")
+      + ",node=" + std::to_string(nodes);
   out.fields.merge(variables{
     {"cpus", cpus},
     {"alloccpus", out.started != 0 ? cpus : "0"},
-    {"nodes", "1"},
-    {"tasks", value_in(env, "SLURM_NTASKS", "1")},
+    {"nodes", std::to_string(nodes)},
+    {"tasks", value_in(env, "SLURM_NTASKS", std::to_string(nodes))},
     {"cpuspertask", value_in(env, "SLURM_CPUS_PER_TASK", "1")},
     {"memory", memory},
     {"minmemory", per_cpu ? format_memory(*per_cpu) : memory},

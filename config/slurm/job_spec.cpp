@@ -118,19 +118,21 @@ private:
                                         x.excluded_nodes.end());
     exec().mutable_resources()->set_ram_bytes(x.ram_mib << 20);
     exec().mutable_resources()->set_gpus(x.gpus.count);
+    exec().set_nodes(x.nodes > 1 ? x.nodes : 0);
+    exec().set_ends_with_first_rank(x.nodes > 1);
   }
 
   void set_resource_variables() {
     auto& x = allocation_;
     auto has_tasks = options_.has("ntasks") || options_.has("ntasks-per-node")
-                     || x.tasks > 1;
+                     || x.tasks > x.nodes;
     set("SLURM_JOB_PARTITION", x.partition);
     set("SLURM_CPUS_ON_NODE", x.slots);
-    set("SLURM_JOB_CPUS_PER_NODE", x.slots);
+    set("SLURM_JOB_CPUS_PER_NODE", describe_blocks(x.slots * x.nodes, x.nodes));
+    auto max_tasks = static_cast<uint32_t>(
+      x.slots / parse_number(options_.text("cpus-per-task")).value_or(1));
     set("SLURM_TASKS_PER_NODE",
-        has_tasks
-          ? x.tasks
-          : x.slots / parse_number(options_.text("cpus-per-task")).value_or(1));
+        describe_blocks(has_tasks ? x.tasks : max_tasks * x.nodes, x.nodes));
     if (has_tasks) {
       set("SLURM_NTASKS", x.tasks);
       set("SLURM_NPROCS", x.tasks);
@@ -294,6 +296,11 @@ private:
   result<> set_array() {
     if (!options_.has("array"))
       return ok();
+    if (allocation_.nodes > 1)
+      return error{ec::conflict, "Coppice runs each element of an array on a "
+                                 "single node, but these need "
+                                   + std::to_string(allocation_.nodes)
+                                   + "; submit them as separate jobs"};
     auto text = options_.text("array");
     auto percent = text.find('%');
     auto indexes = parse_index_ranges(text.substr(0, percent), max_array_size);

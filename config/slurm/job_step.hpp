@@ -6,20 +6,28 @@
 #include "config/slurm/option_parser.hpp"
 
 #include <cstdint>
+#include <optional>
 
 // Plans a job step: the processes that `srun` starts inside a job.
 
 namespace coppice::slurm {
 
 struct step_plan {
+  /// On all nodes together, divided in blocks.
   uint32_t tasks = 1;
-  /// The CPUs and GPUs that the step needs. It waits until other steps have
-  /// freed them.
+  uint32_t nodes = 1;
+
+  /// The positions of the job's nodes that the step may use.
+  std::vector<uint32_t> candidates{0};
+
+  uint32_t cpus_per_task = 1;
+  /// The CPUs and GPUs that the step needs on each node. It waits until other
+  /// steps have freed them.
   uint32_t cpus = 0;
   uint32_t gpus = 0;
   /// 0: each task sees all GPUs of the step.
   uint32_t gpus_per_task = 0;
-  /// The CPUs and GPUs of the whole job.
+  /// The CPUs and GPUs of the job on this node.
   uint32_t job_cpus = 0;
   words job_gpus;
   /// Whether the step may share CPUs and GPUs with other steps.
@@ -30,15 +38,41 @@ struct step_plan {
   std::string warning;
 };
 
+/// What a step runs on one of its nodes.
+struct step_part {
+  uint32_t step = 0;
+
+  /// The positions of the step's nodes among the job's.
+  std::vector<uint32_t> ranks{0};
+
+  /// The position of this node in *ranks*.
+  uint32_t index = 0;
+
+  /// The positions of the step's devices in `step_plan::job_gpus`.
+  std::vector<uint32_t> gpus{};
+
+  bool operator==(const step_part&) const = default;
+};
+
+/// Returns the value of `part_variable`.
+std::string to_string(const step_part& x);
+
+std::optional<step_part> parse_step_part(std::string_view text);
+
+/// Returns the numbers of the tasks on a node of a step.
+std::vector<uint32_t> tasks_of_part(const step_plan& plan, uint32_t index);
+
+/// Returns a command line for `srun` that has *options*.
+words srun_arguments(const parsed_options& options);
+
 /// @param job The environment of `srun`.
 result<step_plan> plan_step(const parsed_options& options,
                             const variables& job);
 
 /// Returns the environment of one task of a step.
-/// @param gpus Positions of the step's devices in *job_gpus*.
 variables task_environment(const parsed_options& options, const variables& job,
-                           const step_plan& plan, uint32_t step, uint32_t task,
-                           const std::vector<uint32_t>& gpus);
+                           const step_plan& plan, const step_part& part,
+                           uint32_t task);
 
 /// Splits the options of an `srun` that is called outside of any job.
 /// @returns The options for a new job, and the arguments for the `srun` that

@@ -86,6 +86,12 @@ variables instance_variables(const job_instance& x,
   set("SLURM_JOB_NUM_NODES SLURM_NNODES", "1");
   set("SLURM_GTIDS SLURM_LOCALID SLURM_NODEID SLURM_PROCID SLURM_PRIO_PROCESS",
       "0");
+  if (x.rank < x.hosts.size()) {
+    set("SLURMD_NODENAME SLURM_TOPOLOGY_ADDR", x.hosts[x.rank]);
+    set("SLURM_JOB_NODELIST SLURM_NODELIST", join_list(x.hosts));
+    set("SLURM_JOB_NUM_NODES SLURM_NNODES", std::to_string(x.hosts.size()));
+    set(interface_variable, value_in(environment, "GLOO_SOCKET_IFNAME"));
+  }
   if (x.restarts > 0)
     set("SLURM_RESTART_COUNT", std::to_string(x.restarts));
   if (auto gpus = value_in(environment, "ROCR_VISIBLE_DEVICES",
@@ -100,6 +106,33 @@ variables instance_variables(const job_instance& x,
   return out;
 }
 
+variables environment_on_node(variables caller, const variables& node) {
+  constexpr auto folder_variable = "COPPICE_ATTEMPT_FOLDER";
+  auto old_folder = value_in(caller, folder_variable);
+  if (auto at = value_in(caller, "PATH").find(old_folder);
+      !old_folder.empty() && at != std::string::npos)
+    caller["PATH"].replace(at, old_folder.size(),
+                           value_in(node, folder_variable));
+  auto own
+    = split_list("CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES "
+                 "HIP_VISIBLE_DEVICES GPU_DEVICE_ORDINAL "
+                 "HOSTNAME SLURMD_NODENAME SLURM_TOPOLOGY_ADDR SLURM_JOB_GPUS",
+                 " ");
+  // Unless the script has chosen an interface for all nodes.
+  if (value_in(caller, "GLOO_SOCKET_IFNAME")
+      == value_in(caller, interface_variable))
+    own.emplace_back("GLOO_SOCKET_IFNAME");
+  for (auto& [name, value] : node)
+    if (name.starts_with("COPPICE_"))
+      own.push_back(name);
+  for (auto& name : own)
+    if (auto found = node.find(name); found != node.end())
+      caller[name] = found->second;
+    else
+      caller.erase(name);
+  return caller;
+}
+
 std::map<char, std::string> file_pattern_values(const variables& environment) {
   auto get = [&](auto name, std::string_view fallback = {}) {
     return value_in(environment, name, fallback);
@@ -107,13 +140,14 @@ std::map<char, std::string> file_pattern_values(const variables& environment) {
   auto job = get("SLURM_JOB_ID");
   auto step = get("SLURM_STEP_ID");
   auto host = get("SLURMD_NODENAME");
+  auto is_address = host.find_first_not_of("0123456789.") == std::string::npos;
   return {{'A', get("SLURM_ARRAY_JOB_ID", job)},
           {'a', get("SLURM_ARRAY_TASK_ID", "4294967294")},
           {'j', job},
           {'J', step.empty() ? job : job + '.' + step},
           {'s', step.empty() ? "batch" : step},
-          {'N', host.substr(0, host.find('.'))},
-          {'n', "0"},
+          {'N', is_address ? host : host.substr(0, host.find('.'))},
+          {'n', get("SLURM_NODEID", "0")},
           {'t', get("SLURM_PROCID", "0")},
           {'u', get("SLURM_JOB_USER")},
           {'x', get("SLURM_JOB_NAME")}};

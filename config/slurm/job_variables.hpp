@@ -26,6 +26,12 @@ inline constexpr auto uid_variable = "COPPICE_SLURM_UID";
 /// its spec has changed.
 inline constexpr auto requeue_variable = "COPPICE_SLURM_REQUEUED";
 
+/// Tells `srun` to start only some tasks of a step; see `step_part`.
+inline constexpr auto part_variable = "COPPICE_SLURM_PART";
+
+/// The value that the node gave to GLOO_SOCKET_IFNAME.
+inline constexpr auto interface_variable = "COPPICE_SLURM_INTERFACE";
+
 /// The wrapper forwards signal N to the job script. It forwards the real-time
 /// signal `step_signal_offset + N` to the job's steps, as signal N.
 inline constexpr int step_signal_offset = 34;
@@ -43,11 +49,19 @@ struct job_instance {
   task_id task;
   std::string host;
   uint32_t restarts = 0;
+
+  /// For a job on several nodes: their hosts, and the position of this one.
+  words hosts{};
+  uint32_t rank = 0;
 };
 
 /// Returns the variables that the wrapper adds to *environment*.
 variables instance_variables(const job_instance& x,
                              const variables& environment);
+
+/// Returns the environment of `srun` as it is on another node of its job.
+/// @param node The environment that the wrapper of that node has.
+variables environment_on_node(variables caller, const variables& node);
 
 /// Returns the values for `fill_file_pattern` in a job or a step.
 std::map<char, std::string> file_pattern_values(const variables& environment);

@@ -1,0 +1,159 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/slurm/step_parts.hpp"
+
+#include "apps/slurm/child_processes.hpp"
+#include "config/slurm/job_values.hpp"
+#include "config/slurm/job_variables.hpp"
+
+#include <sys/prctl.h>
+#include <sys/wait.h>
+
+#include <algorithm>
+#include <csignal>
+#include <filesystem>
+#include <set>
+#include <thread>
+
+namespace coppice::slurm {
+
+namespace {
+
+class part_runner {
+public:
+  part_runner(parsed_options options, const step_plan& plan)
+    : options_(std::move(options)),
+      plan_(plan) {
+    std::error_code ignored;
+    options_.erase("chdir");
+    options_.given.emplace_back("chdir",
+                                std::filesystem::current_path(ignored));
+  }
+
+  command_result run(const std::vector<step_part>& parts) {
+    auto okay = truncate_shared_outputs(parts[0]);
+    for (auto i = parts.begin(); okay && i != parts.end(); ++i)
+      okay = start(*i);
+    if (!okay)
+      signal_parts(SIGKILL);
+    if (!inputs_.empty())
+      std::thread{copy_input, std::move(inputs_)}.detach();
+    auto code = await_parts();
+    return okay ? command_result{code} : okay.error();
+  }
+
+private:
+  result<> truncate_shared_outputs(const step_part& first) const {
+    auto values
+      = file_pattern_values(task_environment(options_, job_, plan_, first, 0));
+    for (auto* name : {"output", "error"})
+      if (auto pattern = options_.text(name, "all");
+          lower_case(pattern) != "all" && is_shared_output(pattern))
+        if (auto file = open_output(fill_file_pattern(pattern, values),
+                                    appends_output(options_, job_));
+            !file)
+          return file.error();
+    return ok();
+  }
+
+  result<unique_fd> input_of(const step_part& part) {
+    auto name = options_.text("input", "all");
+    auto only = parse_number(name);
+    if (lower_case(name) != "all"
+        && !(only
+             && std::ranges::count(tasks_of_part(plan_, part.index), *only)
+                  > 0))
+      return open_input("none");
+    auto ends = create_pipe();
+    if (!ends)
+      return ends.error();
+    inputs_.push_back(std::move(ends.value().second));
+    return std::move(ends.value().first);
+  }
+
+  result<> start(const step_part& part) {
+    auto rank = part.ranks.at(part.index);
+    // Each node numbers the steps that begin there.
+    auto name = std::to_string(own_rank()) + '.' + std::to_string(part.step);
+    words argv{job_folder() / "bin" / "coppice", "slurm", "srun"};
+    if (rank != own_rank())
+      argv = {argv[0], "slurm", "reach", std::to_string(rank), name};
+    std::ranges::move(srun_arguments(options_), std::back_inserter(argv));
+    auto environment = job_;
+    environment[part_variable] = to_string(part);
+    auto input = input_of(part);
+    auto pid
+      = input ? start_program(argv, environment, {input.value().get(), -1, -1})
+              : input.error();
+    if (!pid)
+      return pid.error();
+    running_.insert(pid.value());
+    return ok();
+  }
+
+  void signal_parts(int signal) const {
+    for (auto pid : running_)
+      kill(pid, step_signal_offset + signal);
+  }
+
+  int await_parts() {
+    auto code = 0;
+    while (!running_.empty()) {
+      auto signal = next_signal(std::chrono::seconds{1});
+      if (signal.number != 0 && signal.number != SIGCHLD
+          && signal.number <= max_step_signal && !signal.is_stop)
+        signal_parts(signal.number);
+      auto status = 0;
+      for (pid_t pid = 0; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+        if (running_.erase(pid) > 0 && status != 0) {
+          code = std::max(code, exit_code_of(status));
+          if (options_.text("kill-on-bad-exit", "0") != "0")
+            signal_parts(SIGKILL);
+        }
+    }
+    return code;
+  }
+
+  parsed_options options_;
+  const step_plan& plan_;
+  variables job_ = own_environment();
+  std::set<pid_t> running_;
+
+  /// Write ends of the pipes that copy standard input to the parts.
+  std::vector<unique_fd> inputs_;
+};
+
+} // namespace
+
+uint32_t own_rank() {
+  auto job = own_environment();
+  auto is_spread = value_in(job, "SLURM_JOB_NUM_NODES", "1") != "1";
+  return static_cast<uint32_t>(
+    is_spread ? parse_number(value_in(job, "COPPICE_RANK")).value_or(0) : 0);
+}
+
+bool is_shared_output(std::string_view pattern) {
+  auto on = [&](const char* x) {
+    return fill_file_pattern(pattern, {{'t', x}, {'n', x}, {'N', x}});
+  };
+  return on("0") == on("1");
+}
+
+bool appends_output(const parsed_options& options, const variables& job) {
+  return lower_case(
+           options.text("open-mode", value_in(job, open_mode_variable)))
+    .starts_with('a');
+}
+
+command_result run_parts(const parsed_options& options, const step_plan& plan,
+                         const std::vector<step_part>& parts) {
+  return part_runner{options, plan}.run(parts);
+}
+
+void follow_parent() {
+  block_signals();
+  prctl(PR_SET_PDEATHSIG, step_signal_offset + SIGKILL);
+}
+
+} // namespace coppice::slurm
