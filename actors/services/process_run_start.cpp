@@ -8,6 +8,7 @@
 #include "actors/services/service_logs.hpp"
 #include "actors/worker/start_command.hpp"
 #include "runtime/os/gpu_devices.hpp"
+#include "runtime/os/own_ports.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/stop_signal.hpp"
@@ -96,9 +97,10 @@ void process_run_state::launch() {
   log_begins = ready.value();
   guard.emplace(log_file, options.output);
   if (!spec.without_port()) {
-    port = find_free_port();
-    if (port == 0)
-      return finish(proto::SERVICE_FAILED, "no port of 127.0.0.1 is free");
+    auto found = find_free_port();
+    if (!found)
+      return finish(proto::SERVICE_FAILED, found.error().message);
+    port = found.value();
   }
   auto made = command_with(spec.command());
   if (!made)

@@ -4,13 +4,8 @@
 #include "actors/services/process_start.hpp"
 
 #include "actors/worker/start_command.hpp"
-#include "runtime/os/unique_fd.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
-
-#include <arpa/inet.h>
-#include <netinet/in.h>
-#include <sys/socket.h>
 
 #include <cstring>
 #include <map>
@@ -29,19 +24,6 @@ std::string substitute_port(std::string text, uint16_t port) {
 }
 
 } // namespace
-
-uint16_t find_free_port() {
-  unique_fd fd{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
-  sockaddr_in x{};
-  x.sin_family = AF_INET;
-  x.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-  socklen_t size = sizeof(x);
-  auto* where = reinterpret_cast<sockaddr*>(&x);
-  if (::bind(fd.get(), where, size) != 0
-      || ::getsockname(fd.get(), where, &size) != 0)
-    return 0;
-  return ntohs(x.sin_port);
-}
 
 proto::StartCommand
 start_command_of(const instance_start& x,

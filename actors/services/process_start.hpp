@@ -14,9 +14,6 @@
 
 namespace coppice {
 
-/// Returns a loopback port that nobody uses right now; 0 if there is none.
-uint16_t find_free_port();
-
 /// Returns the launcher request that runs a command for an instance.
 /// @param words The service's command, or its `health_command`.
 proto::StartCommand
