@@ -79,6 +79,9 @@ cluster::cluster(std::filesystem::path folder) : folder_(std::move(folder)) {
     record(whole_cluster, fmt::format("{} = {}", key, value));
   for (size_t i = 0; i < manager_count + 2; ++i)
     machines.emplace_back(net, book, config_of(i, common, folder_)).start();
+  for (auto& x : machines)
+    if (x.config().node.roles.worker)
+      book.worker_folders.push_back(x.config().data.dir);
   proto::Request nodes;
   nodes.mutable_nodes();
   auto is_up = [](auto& x) {

@@ -43,6 +43,7 @@ const std::set<proto::Reason> reasons_of_tasks
 /// Without these, some rules would hold trivially.
 constexpr const char* rare_cases[] = {"adoption",
                                       "confirmed limit",
+                                      "gang with an input",
                                       "incomplete node list",
                                       "manager lost after the check",
                                       "outdated result",
@@ -50,6 +51,7 @@ constexpr const char* rare_cases[] = {"adoption",
                                       "replicas compared",
                                       "resumed from a checkpoint",
                                       "resumed from restart files",
+                                      "resumed gang",
                                       "takeover"};
 
 } // namespace

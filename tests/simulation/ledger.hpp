@@ -8,8 +8,11 @@
 
 #include <algorithm>
 #include <deque>
+#include <filesystem>
 #include <map>
+#include <set>
 #include <string>
+#include <vector>
 
 namespace coppice::sim {
 
@@ -36,6 +39,15 @@ struct execution {
   std::string task;
   uint32_t attempt = 0;
   std::string node;
+
+  /// For a gang, *task* is the same on all ranks.
+  uint32_t rank = 0;
+
+  /// The step from which it has resumed.
+  uint32_t first_step = 0;
+
+  /// For a rank: the inputs that were in place on any worker at its start.
+  std::set<std::filesystem::path> inputs_at_start;
   /// The number of the newest change that it has seen.
   uint32_t version = 0;
   limit_range limits;
@@ -71,6 +83,9 @@ struct user_record {
 };
 
 struct ledger {
+  /// The data folders of the workers.
+  std::vector<std::filesystem::path> worker_folders;
+
   /// By their numbers, which begin with 1.
   std::map<uint32_t, user_record> users;
   /// The latest attempt of each exclusive task that has done any work.

@@ -6,6 +6,7 @@
 #include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/stray_processes.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "tests/simulation/gang_rules.hpp"
 #include "tests/simulation/trace.hpp"
 
 #include <fcntl.h>
@@ -60,6 +61,10 @@ program::program(ledger& book, const std::string& node,
   entry_.limits = user_.limits;
   steps_done_ = std::max(number_in_file(variable("COPPICE_CHECKPOINT")),
                          number_in_file(folder_ / "state"));
+  entry_.rank = number_in(variable("COPPICE_RANK"));
+  entry_.first_step = steps_done_;
+  if (!variable("COPPICE_RANK").empty())
+    check_rank_start(book, user_, entry_, folder_ / "version");
   note(fmt::format("starts version {} at step {} of {}", entry_.version,
                    steps_done_, plan_.steps));
   if (steps_done_ > 0)
@@ -90,7 +95,9 @@ std::optional<int> program::step() {
       save();
       return program_plan::continue_code;
     }
-    if (plan_.has(needs_more_ram) || plan_.has(fails_first_attempt))
+    auto nodes = std::max(number_in(variable("COPPICE_NODES")), 1u);
+    if ((plan_.has(needs_more_ram) || plan_.has(fails_first_attempt))
+        && entry_.rank == plan_.user % nodes)
       return plan_.has(needs_more_ram) ? 128 + SIGKILL : 1;
   }
   if (steps_done_ < plan_.steps
@@ -126,15 +133,17 @@ void program::announce(const std::string& checkpoint) {
 
 void program::note(const std::string& text) const {
   record(user_.number,
-         fmt::format("process {} ({}, attempt {}, on {}) {}", entry_.number,
-                     entry_.task, entry_.attempt, entry_.node, text));
+         fmt::format("process {} ({}, attempt {}, rank {}, on {}) {}",
+                     entry_.number, entry_.task, entry_.attempt, entry_.rank,
+                     entry_.node, text));
 }
 
 std::string program::variable(std::string_view name) const {
+  std::string out;
   for (auto& x : start_.environment())
     if (x.name() == name)
-      return x.value();
-  return {};
+      out = x.value();
+  return out;
 }
 
 void write_dated(const std::filesystem::path& file, const std::string& text) {

@@ -5,6 +5,7 @@
 
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "tests/simulation/gang_rules.hpp"
 #include "tests/simulation/program.hpp"
 #include "tests/simulation/trace.hpp"
 
@@ -34,7 +35,8 @@ proto::Attempt attempt_of(const proto::Task& task, const execution& x) {
 
 void check_success_counts(const user_record& user, const proto::Task& task,
                           const execution& x) {
-  if (!x.has_succeeded || user.has_intervened)
+  if (!x.has_succeeded || user.has_intervened
+      || !have_all_ranks_succeeded(user, task, x))
     return;
   auto why = attempt_of(task, x).reason();
   if (why == proto::STALLED
@@ -71,6 +73,8 @@ void check_result(const user_record& user, const proto::Task& task) {
   require(x.task == task.id() && x.has_succeeded, 1, user.number,
           "the result of " + task.id() + " is not from a success");
   check_version(user, x, task.attempt());
+  if (task.has_gang())
+    check_gang_result(user, task, x);
   if (x.attempt < task.attempt())
     cover("case: takeover");
   if (user.changes.empty() || x.version >= user.changes.back().version
@@ -84,6 +88,8 @@ void check_result(const user_record& user, const proto::Task& task) {
 /// A worker must not kill a command only to start it again.
 void check_drop(const user_record& user, const proto::Task& task,
                 const execution& x) {
+  if (attempt_of(task, x).deciding_rank() != x.rank)
+    return;
   // A late assignment may be revoked while its command is being launched.
   auto has_worked = x.ended_at - x.started_at > 2 * timer_slack;
   require(!x.is_dropped || (!has_worked && !x.was_adopted)
@@ -93,7 +99,8 @@ void check_drop(const user_record& user, const proto::Task& task,
     return y.task == x.task && y.attempt > x.attempt;
   });
   if (!x.is_dropped || !has_worked || user.has_intervened
-      || next == user.executions.end() || !task.spec().pools().empty())
+      || next == user.executions.end() || !task.spec().pools().empty()
+      || task.has_gang())
     return;
   auto has_other_cause = std::ranges::any_of(task.attempts(), [&](auto& y) {
     return y.number() >= x.attempt && y.number() <= next->attempt

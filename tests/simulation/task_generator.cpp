@@ -172,12 +172,26 @@ void add_split(draft& x) {
   split.set_keep_going(percent(30));
 }
 
+void add_gang(draft& x) {
+  if (x.spec.has_split() || x.exec().preemptible()
+      || x.exec().resources().ram_max_bytes() > 0)
+    return;
+  // There are only two workers.
+  auto is_confined = x.spec.labels_size() + x.spec.exclude_nodes_size() > 0;
+  x.spec.clear_node();
+  x.exec().set_nodes(is_confined || percent(10) ? 1 : 2);
+  x.exec().set_ends_with_first_rank(percent(25));
+  if (x.exec().folder().empty() && x.exec().files().inputs().empty()
+      && percent(50))
+    add_input(x);
+}
+
 /// A later entry can see what the earlier ones have added.
 constexpr void (*option_groups[])(draft&)
   = {add_time_limit,   add_timeout,  add_stop,         add_restart_files,
      add_input,        add_output,   add_placement,    add_size,
      add_memory,       add_priority, add_continuation, add_retry_policy,
-     add_surroundings, add_start,    add_split};
+     add_surroundings, add_start,    add_split,        add_gang};
 
 program_plan draw_plan(uint32_t user, bool is_job) {
   using enum program_plan::trait;
@@ -248,7 +262,7 @@ proto::TaskSpec task_generator::draw_run(uint32_t user) {
     job.mutable_task()->mutable_timeouts()->clear_warn_signal();
     job.mutable_task()->mutable_timeouts()->clear_warn_before();
     job.mutable_task()->mutable_retry()->set_attempts(1 + below(2));
-    job.set_split(percent(25) ? "2" : "");
+    job.set_split(percent(25) && job.task().exec().nodes() == 0 ? "2" : "");
     if (i == 0)
       continue;
     job.add_after(fmt::format("job{}", below(i)));

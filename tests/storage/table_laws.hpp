@@ -7,6 +7,7 @@
 #include "runtime/task/task_state.hpp"
 #include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/failed_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_index.hpp"
@@ -74,6 +75,7 @@ public:
            "a row of a task that is not in that state");
     check_pools(view, now);
     check_leased(view, now);
+    check_gangs(now);
     check_node_rules(view, now);
     check_index(view, now);
     return now;
@@ -154,8 +156,8 @@ private:
     auto due = due_.extract(id);
     auto live = live_.extract(id);
     auto places = !queued.empty() + !due.empty() + !live.empty();
-    auto runs_pieces = row.has_job() && row.state() == proto::LEASED;
-    demand(places + ended(row.state()) + runs_pieces == 1,
+    auto awaits_parts = row.state() == proto::LEASED && !holds_lease(row);
+    demand(places + ended(row.state()) + awaits_parts == 1,
            "a task is in exactly one place");
     demand(live.empty()
              || (live.mapped().node == row.node()
@@ -191,7 +193,7 @@ private:
     demand(get_spec(view, id).has_value()
              == (row.parent() == 0 || row.has_own_spec()),
            "a task has its spec, and a piece that of its job");
-    if (row.state() == proto::LEASED && !row.has_job()) {
+    if (holds_lease(row)) {
       auto node = get_node(view, row.node());
       demand(node && node->incarnation() == row.incarnation(),
              "a lease is of the living incarnation");
@@ -322,6 +324,22 @@ private:
     check_list(view, task_list::changed_pieces, changed);
   }
 
+  /// Checks that a gang is leased exactly as long as any of its ranks is.
+  static void check_gangs(const std::map<task_id, proto::TaskRow>& now) {
+    std::map<task_id, uint32_t> leased;
+    for (auto& [id, row] : now)
+      if (holds_lease(row) && (row.rank() > 0 || row.gang().nodes() > 0)) {
+        ++leased[gang_of(id, row)];
+        demand(row.attempt() == now.at(gang_of(id, row)).attempt(),
+               "the leased ranks of a gang are in the same attempt");
+      }
+    for (auto& [id, row] : now)
+      if (row.gang().nodes() > 0)
+        demand(row.gang().leased() == leased[id]
+                 && (leased[id] > 0) == (row.state() == proto::LEASED),
+               "a gang counts its leased ranks");
+  }
+
   static void check_node_rules(const table_view& view,
                                const std::map<task_id, proto::TaskRow>& now) {
     std::set<task_id> expected;
@@ -354,10 +372,11 @@ private:
     for (auto& [id, row] : now) {
       auto needs
         = get_class(view, row.task_class()).value_or(proto::ClassRow{});
-      demand(row.pooled() == (needs.pools_size() > 0), "it has pools, or none");
+      demand(row.pooled() == (needs.pools_size() > 0 && row.rank() == 0),
+             "it has pools, or none");
       for (auto& pool : needs.pools()) {
         most = std::max(most, pool.places());
-        if (row.state() == proto::LEASED && !row.has_job())
+        if (row.state() == proto::LEASED && !row.has_job() && row.rank() == 0)
           ++leased[{id.product, pool.name()}];
       }
     }
@@ -372,8 +391,7 @@ private:
                            const std::map<task_id, proto::TaskRow>& now) {
     holdings held;
     for (auto& [id, row] : now)
-      if (row.state() == proto::LEASED && !row.has_job()
-          && get_format(view) >= sharing_format)
+      if (holds_lease(row) && get_format(view) >= sharing_format)
         held[id.product] += size_of_class(view, row.task_class());
     for (auto& x : get_products(view))
       demand(from_room(get_leased(view, x.number()).room()) == held[x.number()],

@@ -10,6 +10,7 @@
 #include "tests/simulation/os/fibers.hpp"
 
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <poll.h>
 #include <sys/random.h>
 #include <sys/socket.h>
@@ -86,6 +87,12 @@ ssize_t recv(int fd, void* out, size_t size, int flags) {
   pollfd readable{fd, POLLIN, 0};
   poll(&readable, 1, -1);
   return recvfrom(fd, out, size, flags, nullptr, nullptr);
+}
+
+/// Rank 0 of a gang asks for a free port, which must be the same in a replay.
+int getsockname(int, sockaddr* out, socklen_t*) noexcept {
+  reinterpret_cast<sockaddr_in*>(out)->sin_port = htons(40'000);
+  return 0;
 }
 
 // -- disks --------------------------------------------------------------------
