@@ -21,9 +21,9 @@ struct timed_cluster : test::simulated_placement {
 
   /// Submits a task one second after the last one.
   void add(resources size, std::chrono::milliseconds limit, uint32_t shard = 0,
-           std::vector<pool_limit> pools = {}) {
-    const task x{size, limit.count(),    shard,  shard + 1,
-                 0,    std::move(pools), {limit}};
+           std::vector<pool_limit> pools = {}, uint32_t nodes = 1) {
+    const task x{size, limit.count(),    shard,   shard + 1,
+                 0,    std::move(pools), {limit}, nodes};
     after(last_submit_ms += 1'000, [this, x] { submit(x); });
   }
 
@@ -33,8 +33,9 @@ struct timed_cluster : test::simulated_placement {
       ;
     std::string out;
     for (auto& x : tasks)
-      out += x.started_ms < 0 ? "never "
-                              : std::to_string(x.started_ms / 60'000) + ' ';
+      if (!x.gang)
+        out += x.started_ms < 0 ? "never "
+                                : std::to_string(x.started_ms / 60'000) + ' ';
     return out;
   }
 
@@ -54,6 +55,26 @@ CAF_TEST(only short tasks of any shard pass a reservation on a worker) {
     x.add(2, 9min, other);
     CAF_CHECK(x.starts() == "0 10 15 0 ");
   }
+}
+
+CAF_TEST(a task may use a reserved node until the last node of a gang is free) {
+  for (auto other : {0u, 1u}) {
+    timed_cluster x{{4, 4}, other + 1};
+    x.add(4, 10min);
+    x.add(4, 5min, 0, {}, 2);
+    x.add(2, 11min, other);
+    x.add(2, 9min, other);
+    CAF_CHECK(x.starts() == "0 10 15 0 ");
+    CAF_CHECK(x.refusals == 0);
+  }
+}
+
+CAF_TEST(a gang that needs more nodes than exist reserves none) {
+  timed_cluster x{{4, 4}};
+  x.add(4, 5min, 0, {}, 3);
+  x.add(4, 10min);
+  x.add(4, 10min);
+  CAF_CHECK(x.starts() == "never 0 0 ");
 }
 
 CAF_TEST(only short tasks pass a reservation below a cap) {

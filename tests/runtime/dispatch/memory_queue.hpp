@@ -43,7 +43,8 @@ public:
     std::vector<leased_task> out;
     for (auto& [id, x] : granted)
       if (id.product == product)
-        out.push_back({id, x.first, now - x.second, traits_of(id)});
+        out.push_back({id, x.first, now - x.second, traits_of(id),
+                       later_ranks.contains(id.sequence)});
     return out;
   }
 
@@ -89,6 +90,9 @@ public:
 
   /// Sequence numbers of the leased tasks.
   std::set<uint64_t> leased_tasks;
+
+  /// Those that are ranks of gangs, other than rank 0.
+  std::set<uint64_t> later_ranks;
 
   /// Waiting tasks by product and class.
   std::map<pair, std::set<queue_position>> waiting;

@@ -31,6 +31,13 @@ public:
     int priority = 0;
     std::vector<pool_limit> pools{};
     task_traits traits{};
+    uint32_t nodes = 1;
+
+    /// For a later rank: the index of its gang.
+    std::optional<size_t> gang{};
+
+    /// The ranks of the current attempt that have not started.
+    uint32_t missing_ranks = 0;
     /// When the task started; -1 while it waits.
     int64_t started_ms = -1;
     /// The index of the node that runs the task.
@@ -76,7 +83,8 @@ public:
     x.leader->set_limits(limits_);
     x.dispatch_from_ms = now_ms + 1'000;
     for (auto& [needs, task_class] : x.classes)
-      x.leader->define_class(task_class, "exec", {}, needs.first, needs.second);
+      x.leader->define_class(task_class, "exec", {}, std::get<0>(needs),
+                             std::get<1>(needs), std::get<2>(needs));
     for (auto& [pair, unused] : x.queue.waiting)
       x.leader->mark_ready(pair.first, pair.second);
     for (size_t i = 0; i < nodes_.size(); ++i)
@@ -169,8 +177,9 @@ private:
     /// The leader dispatches nothing before this time.
     int64_t dispatch_from_ms = 0;
     memory_queue queue;
-    /// The id of the task class for each task size and list of pools.
-    std::map<std::pair<resources, std::vector<pool_limit>>, uint32_t> classes;
+    /// The id of the task class for each size, list of pools and node count.
+    std::map<std::tuple<resources, std::vector<pool_limit>, uint32_t>, uint32_t>
+      classes;
   };
 
   static worker_key key_of(size_t node) {
@@ -202,15 +211,17 @@ private:
 
   void enqueue(size_t index) {
     auto& x = tasks[index];
+    if (x.gang)
+      return;
     auto& to = shards_[x.shard];
     auto next = static_cast<uint32_t>(to.classes.size() + 1);
     auto task_class
-      = to.classes.try_emplace({x.size, x.pools}, next).first->second;
+      = to.classes.try_emplace({x.size, x.pools, x.nodes}, next).first->second;
     queue_position at{x.priority, 1, index};
     if (x.traits != task_traits{})
       to.queue.traits[index] = x.traits;
     to.queue.waiting[{x.product, task_class}].insert(at);
-    to.leader->define_class(task_class, "exec", {}, x.size, x.pools);
+    to.leader->define_class(task_class, "exec", {}, x.size, x.pools, x.nodes);
     to.leader->mark_ready(x.product, task_class, at);
     dispatch_soon(x.shard);
   }
@@ -305,18 +316,43 @@ private:
       for (auto& pick : picks) {
         x.queue.waiting[{pick.id.product, pick.task_class}].erase(
           {tasks[pick.id.sequence].priority, 1, pick.id.sequence});
-        x.queue.granted[pick.id]
-          = {pick.task_class, std::chrono::milliseconds{now_ms}};
-        for (auto& pool : tasks[pick.id.sequence].pools)
-          ++x.queue.leased[{pick.id.product, pool.name}];
-        x.queue.leases[pick.id.product] += tasks[pick.id.sequence].size;
-        x.queue.leased_tasks.insert(pick.id.sequence);
+        auto first_rank = tasks.size();
+        lease_ranks(pick);
         if (x.leader->settled(pick.id, true))
           dispatch_soon(s);
         assign(std::stoul(pick.worker.node), pick.id.sequence);
+        for (auto& worker : pick.others)
+          assign(std::stoul(worker.node), first_rank++);
       }
       send_reservations(s);
     });
+  }
+
+  void lease(size_t index, uint32_t task_class) {
+    auto& x = tasks[index];
+    auto& queue = shards_[x.shard].queue;
+    queue.granted[id_of(index)]
+      = {task_class, std::chrono::milliseconds{now_ms}};
+    for (auto& pool : x.pools)
+      ++queue.leased[{x.product, pool.name}];
+    queue.leases[x.product] += x.size;
+    queue.leased_tasks.insert(index);
+  }
+
+  /// Each later rank of each attempt is a new entry of `tasks`.
+  void lease_ranks(const dispatcher::pick& x) {
+    auto rank = tasks[x.id.sequence];
+    tasks[x.id.sequence].missing_ranks = rank.nodes;
+    lease(x.id.sequence, x.task_class);
+    rank.gang = x.id.sequence;
+    rank.pools.clear();
+    auto& queue = shards_[rank.shard].queue;
+    for (size_t i = 0; i < x.others.size(); ++i) {
+      queue.traits[tasks.size()] = rank.traits;
+      queue.later_ranks.insert(tasks.size());
+      tasks.push_back(rank);
+      lease(tasks.size() - 1, x.task_class);
+    }
   }
 
   void send_reservations(uint32_t s) {
@@ -357,11 +393,16 @@ private:
     x.started_ms = now_ms;
     x.is_running = true;
     publish_end(index);
-    --waiting;
     in_use += x.size;
     held[x.product] += x.size;
-    on_start(x);
+    if (auto& whole = tasks[x.gang.value_or(index)];
+        --whole.missing_ranks == 0) {
+      --waiting;
+      on_start(whole);
+    }
     after(x.takes_ms, [=, this] {
+      if (tasks[index].missing_ranks > 0)
+        after(300, [=, this] { enqueue(index); });
       tasks[index].is_running = false;
       in_use = in_use.less(tasks[index].size);
       auto& own = held[tasks[index].product];

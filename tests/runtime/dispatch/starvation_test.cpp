@@ -16,8 +16,9 @@ class flooded_cluster {
 public:
   using task = test::simulated_placement::task;
 
-  explicit flooded_cluster(uint32_t seed)
+  flooded_cluster(uint32_t seed, bool has_gangs)
     : rng_(seed),
+      has_gangs_(has_gangs),
       nodes_(make_nodes()),
       shards_(1 + below(3)),
       cluster_(nodes_, shards_, seed) {
@@ -26,7 +27,7 @@ public:
       check_pools(x);
       cluster_.after(1, [this, x] {
         cluster_.submit({x.size, x.takes_ms, x.shard, x.product, x.priority,
-                         x.pools, x.traits});
+                         x.pools, x.traits, x.nodes});
       });
     };
     for (auto product = 1 + below(4); product > 0; --product)
@@ -57,7 +58,7 @@ private:
   }
 
   std::vector<resources> make_nodes() {
-    std::vector<resources> out(1 + below(3));
+    std::vector<resources> out((has_gangs_ ? 2 : 1) + below(3));
     for (auto& x : out)
       x = {1 + below(6), 4'000, below(3)};
     return out;
@@ -78,6 +79,10 @@ private:
       out.shard = below(shards_);
     if (below(2) == 0)
       out.traits.limit = std::chrono::milliseconds{out.takes_ms << below(6)};
+    if (has_gangs_ && below(2) == 0)
+      out.nodes = 1 + below(std::ranges::count_if(nodes_, [&](auto& x) {
+                    return x.covers(out.size);
+                  }));
     return out;
   }
 
@@ -85,7 +90,7 @@ private:
     uint32_t max_slots = 0;
     for (auto streams = 1 + below(4); streams > 0; --streams) {
       auto x = make_task(product);
-      max_slots = std::max(max_slots, x.size.slots);
+      max_slots = std::max(max_slots, x.size.slots * x.nodes);
       top_priority_[product] = std::max(top_priority_[product], x.priority);
       for (auto n = 1 + below(3); n > 0; --n, x.takes_ms -= 170)
         cluster_.after(below(10'000), [this, x] { cluster_.submit(x); });
@@ -113,7 +118,8 @@ private:
   }
 
   bool is_due(const task& x) const {
-    return x.started_ms < 0 && x.priority == top_priority_.at(x.product);
+    return !x.gang && (x.started_ms < 0 || x.missing_ranks > 0)
+           && x.priority == top_priority_.at(x.product);
   }
 
   void run_for(int64_t ms) {
@@ -122,6 +128,7 @@ private:
   }
 
   std::mt19937 rng_;
+  bool has_gangs_;
   std::vector<resources> nodes_;
   uint32_t shards_;
   test::simulated_placement cluster_;
@@ -139,6 +146,13 @@ CAF_TEST(each task with the highest priority of its product starts in the end) {
     seeds.insert(seeds.end(), {175, 3'457});
   for (auto seed : seeds) {
     CAF_MESSAGE("seed " << seed);
-    CAF_CHECK(flooded_cluster{seed}.serves_all());
+    CAF_CHECK(flooded_cluster(seed, false).serves_all());
+  }
+}
+
+CAF_TEST(gangs of several shards neither starve nor deadlock) {
+  for (auto seed : test::slow_seeds(60)) {
+    CAF_MESSAGE("seed " << seed);
+    CAF_CHECK(flooded_cluster(seed, true).serves_all());
   }
 }
