@@ -69,6 +69,7 @@ const std::map<std::string, std::string> sample_values{
   {"continue_on", "85"},
   {"stop_signal", "sigusr1"},
   {"preemptible", "true"},
+  {"nodes", "4"},
   {"stop_timeout", "2m"}};
 
 /// Returns an option that the option *key* requires; empty if it requires none.

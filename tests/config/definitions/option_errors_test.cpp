@@ -82,6 +82,8 @@ const std::vector<mistake> mistakes{
   {"stop_signal", "'KILL'"},
   {"stop_timeout", "'2d'"},
   {"preemptible", "'maybe'"},
+  {"nodes", "1001"},
+  {"nodes", "2", "preemptible = true"},
   {"env", R"({ 'A B' = "\u0000" })"},
   {"env", "{ A = '{{unknown}}' }"},
   {"secret", "'db password'"},

@@ -1,0 +1,113 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+// Tests how the ends of its ranks decide about a gang.
+
+#include "tests/planning/gang_fixture.hpp"
+
+#include <caf/test/unit_test.hpp>
+
+using namespace coppice;
+
+namespace {
+
+struct fixture : test::gang_fixture {
+  void stop_rank(uint32_t number) {
+    end_rank(number, proto::FAILED, proto::RANK_STOPPED);
+  }
+
+  proto::Attempt last_attempt() const {
+    return aut.attempts(id).back();
+  }
+};
+
+} // namespace
+
+CAF_TEST_FIXTURE_SCOPE(gangs_tests, fixture)
+
+CAF_TEST(all ranks are leased on different nodes or none is) {
+  id = submit(command(R"({"exec": {"nodes": 3}})"));
+  CAF_CHECK(!lease_on({"n1"}));
+  CAF_CHECK(!lease_on({"n1", "n2"}));
+  CAF_CHECK(!lease_on({"n1", "n2", "n2"}));
+  CAF_CHECK(!lease_on({"n1", "n2", "unknown"}));
+  CAF_REQUIRE(lease_on({"n1", "n2", "n3"}));
+  CAF_CHECK(state(rank(2)) == proto::LEASED);
+}
+
+CAF_TEST(a gang succeeds with its last rank) {
+  begin();
+  launch();
+  for (auto number : {0u, 2u, 1u}) {
+    CAF_CHECK(state(id) == proto::LEASED);
+    CAF_CHECK(!aut.row(id).gang().is_stopping());
+    end_rank(number, proto::SUCCEEDED);
+  }
+  CAF_CHECK(state(id) == proto::SUCCEEDED);
+  CAF_CHECK(last_attempt().nodes(2) == "n3");
+}
+
+CAF_TEST(a failure after the success of rank 0 fails the gang) {
+  begin();
+  launch();
+  end_rank(0, proto::SUCCEEDED);
+  end_rank(2, proto::FAILED);
+  end_rank(2, proto::FAILED); // The report is repeated.
+  CAF_CHECK(aut.row(id).gang().is_stopping() && state(id) == proto::LEASED);
+  stop_rank(1);
+  CAF_CHECK(last_attempt().outcome() == proto::FAILED);
+  CAF_CHECK(last_attempt().deciding_rank() == 2 && aut.row(id).tries() == 1);
+}
+
+CAF_TEST(a lost node decides although another rank has failed first) {
+  begin();
+  launch();
+  end_rank(0, proto::FAILED);
+  stop_rank(2);
+  aut.enrol("n2", 2);
+  CAF_CHECK(state(id) == proto::WAITING);
+  CAF_CHECK(last_attempt().reason() == proto::NODE_GONE);
+  CAF_CHECK(last_attempt().deciding_rank() == 1);
+}
+
+CAF_TEST(a node that is lost before the launch costs no try) {
+  begin();
+  aut.enrol("n2", 2);
+  launch();
+  CAF_CHECK(!aut.row(id).gang().has_addresses());
+  stop_rank(0);
+  stop_rank(2);
+  CAF_CHECK(state(id) == proto::WAITING && aut.row(id).tries() == 0);
+}
+
+CAF_TEST(the success of rank 0 can end a gang) {
+  begin(R"({"exec": {"ends_with_first_rank": true}})");
+  launch();
+  end_rank(0, proto::SUCCEEDED);
+  CAF_CHECK(aut.row(id).gang().is_stopping());
+  stop_rank(1);
+  stop_rank(2);
+  CAF_CHECK(state(id) == proto::SUCCEEDED);
+}
+
+CAF_TEST(only rank 0 stores checkpoints) {
+  begin();
+  launch();
+  CAF_CHECK(aut.save(rank(1), 1, 1, 0, "x", 1).code() != 0);
+  CAF_CHECK(aut.save(id, 1, 1, 0, "x", 1).code() == 0);
+}
+
+CAF_TEST(a gang is cancelled and forgotten as a whole) {
+  begin();
+  CAF_CHECK(aut.cancel(rank(1)).has_error());
+  CAF_CHECK(aut.cancel(id).stopping_size() == 2);
+  auto last = rank(2);
+  for (auto number : {0u, 1u, 2u})
+    end_rank(number, proto::CANCELLED, proto::CANCEL_REQUESTED);
+  CAF_CHECK(state(id) == proto::CANCELLED);
+  aut.now_ms += 10;
+  aut.forget({id}, 1);
+  CAF_CHECK(aut.row(id).attempt() == 0 && aut.row(last).attempt() == 0);
+}
+
+CAF_TEST_FIXTURE_SCOPE_END()
