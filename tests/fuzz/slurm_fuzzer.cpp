@@ -4,6 +4,7 @@
 #include "config/node/index_ranges.hpp"
 #include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_spec.hpp"
+#include "config/slurm/job_step.hpp"
 #include "config/slurm/job_tables.hpp"
 #include "config/slurm/job_values.hpp"
 #include "tests/fuzz/property.hpp"
@@ -44,6 +45,18 @@ void try_values(const std::string& text) {
   fill_file_pattern(text, {{'j', "1"}, {'x', "name"}});
 }
 
+void try_step(const std::string& text) {
+  parse_step_part(text);
+  const variables job
+    = {{"SLURM_JOB_NODELIST", "a,b,b"}, {"SLURM_CPUS_ON_NODE", "4"}};
+  auto options = parse_options(split_list(text, " "), srun_options());
+  if (auto plan = options ? plan_step(options.value(), job) : options.error())
+    require(plan.value().nodes > 0
+              && plan.value().nodes <= plan.value().candidates.size()
+              && !tasks_of_part(plan.value(), plan.value().nodes - 1).empty(),
+            "each node of a step belongs to its job, and has a task");
+}
+
 void try_formats(const std::string& text) {
   for (auto* name : {"format", "Format", "sort"}) {
     parsed_options options;
@@ -60,6 +73,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const std::string text{as_text(data, size)};
   try_script(text);
   try_values(text);
+  try_step(text);
   try_formats(text);
   return 0;
 }

@@ -73,6 +73,16 @@ CAF_TEST(resources multiply) {
   CAF_CHECK(x.exec().resources().ram_bytes() == uint64_t{4} << 30);
 }
 
+CAF_TEST(a job on several nodes asks for the resources of one) {
+  for (auto* line : {"-N2 -n7", "-n8 --ntasks-per-node=4", "-w small,large -c4",
+                     "-N2-5 --ntasks-per-node=2 -c2"}) {
+    auto x = spec_of(line);
+    CAF_CHECK(x.exec().nodes() == 2 && x.weight() == 4);
+    CAF_CHECK(x.exec().ends_with_first_rank());
+  }
+  CAF_CHECK(spec_of("-N1 -n8").exec().nodes() == 0);
+}
+
 CAF_TEST(a node of unknown size is the last choice and causes a warning) {
   cluster.mutable_nodes(0)->clear_resources();
   auto warning = [&](const char* line) {
@@ -119,7 +129,7 @@ CAF_TEST(options without effect get one warning) {
 
 CAF_TEST(what no node can do is refused) {
   for (auto* line :
-       {"-N2", "-n 4 --ntasks-per-node=2", "-w small,large", "-c 65",
+       {"-N3", "-n 6 --ntasks-per-node=2", "-N2 -c5", "-N2 -a 1-2", "-c 65",
         "-p cpu --gpus=1", "-p none", "-C sse", "--gres=gpu:h100", "--bogus",
         "--container=x", "-x small,large", "-d aftercorr:10000001", "-t 2h",
         "--mem=1G --mem-per-cpu=1G", "--signal=LOUD", "-a 5-1", "stray"})
