@@ -11,6 +11,7 @@ import { Change } from './change.js';
 import { Files } from './files.js';
 import { LiveUsage, Outlook } from './live_usage.js';
 import { Pieces } from './pieces.js';
+import { Ranks } from './ranks.js';
 import { Run } from './run.js';
 
 const quoted = (x) => (/^[\w@%+=:,./-]+$/.test(x) ? x : `'${x.replaceAll("'", "'\\''")}'`);
@@ -26,6 +27,7 @@ const Stages = ({ stages }) => html`<div class="stages">${stages.map((x) => html
 
 const Actions = ({ id, task, again }) => {
   const path = `v1/tasks/${id}`;
+  if (task.rank) return null; // These apply only to its whole gang.
   if (hasEnded(task.state)) {
     return task.state !== 'SUCCEEDED' && html`<${Change} task=${task} done=${again} />
       <${Action} name="Try again" path="${path}/retry" done=${again} isAllowed=${mayChange(task)}
@@ -69,10 +71,11 @@ function Attempts({ task, choose }) {
 const isPiece = (task) => task.piece !== undefined;
 const hasParts = (task) => task.jobs || task.pieces;
 
-const Relatives = ({ task: { parent, piece } }) => html`
-  ${parent && (piece === undefined
+const Relatives = ({ task: { parent, piece, rank } }) => html`
+  ${parent && (piece === undefined && !rank
     ? html`<p class="text">It is a job of run <a href="#/flows/${parent}">${parent}</a>.</p>`
-    : html`<p class="text">It is piece ${piece} of <a href="#/tasks/${parent}">${parent}</a>.</p>`)}`;
+    : html`<p class="text">It is ${rank ? `rank ${rank}` : `piece ${piece}`} of <a
+      href="#/tasks/${parent}">${parent}</a>.</p>`)}`;
 
 const Checkpoint = ({ task: { checkpoint, checkpointRefused, checkpointUpload } }) => html`
   ${checkpoint && html`<p class="soft">Attempt ${checkpoint.attempt} saved a checkpoint
@@ -157,10 +160,11 @@ export function Task({ name, query }) {
   if (task.jobs) return html`<${Run} run=${task} why=${why} notes=${notes}>${details}<//>`;
   return html`<main>
     <${Title} sub=${html`${id} of ${task.product}, submitted <${Ago} ms=${task.submittedMs} /> ago`}
-      actions=${html`${task.parent && !isPiece(task) && html`<${Rerun} job=${task} done=${again} />`}
+      actions=${html`${task.parent && !isPiece(task) && !task.rank && html`<${Rerun} job=${task} done=${again} />`}
         <${Actions} id=${id} task=${task} again=${again} />`}>
-      ${titleOf(task)}${isPiece(task) && `, piece ${task.piece}`}<//>
+      ${titleOf(task)}${isPiece(task) && `, piece ${task.piece}`}${task.rank && `, rank ${task.rank}`}<//>
     <${Trouble} why=${why} /><${Story} task=${task} notes=${notes} />
+    ${task.gang?.ranks && html`<${Ranks} gang=${task.gang} />`}
     ${task.usage && html`<${LiveUsage} key=${task.attempt} task=${task} />`}
     ${hasParts(task) ? html`<${CauseOutput} of=${task} />` : html`<${OwnOutput} task=${task} chosen=${chosen} />`}
     <${Files} task=${task} />

@@ -183,6 +183,17 @@ await check('lists of flows and triggers give the cause, and lead to it', async 
   await page.close();
 });
 
+await check('a gang shows the rank that has failed first', async () => {
+  const script = '[ $COPPICE_RANK = 1 ] || exec sleep 600; echo bad tensor; exit 7';
+  const id = run('run', '--product=checks', '--nodes=2', '--attempts=1', '--', 'sh', '-c', script).trim();
+  const page = await open(`#/tasks/${id}`);
+  await page.locator('.ranks tr', { hasText: /rank 0\s*stopped/ }).waitFor();
+  await page.locator('.ranks tr', { hasText: /failed\s*first.*bad tensor/ }).getByText('rank 1').click();
+  await page.getByText(`It is rank 1 of ${id}`).waitFor();
+  await page.getByText('bad tensor', { exact: true }).waitFor();
+  await page.close();
+});
+
 await check('a split job lists its pieces in pages, the failed ones first', async () => {
   const page = await open(`#/tasks/${priceJob}`);
   const pieces = page.locator('.pieces tbody tr');
