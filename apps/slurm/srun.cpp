@@ -9,10 +9,12 @@
 #include "config/slurm/job_variables.hpp"
 
 #include <fcntl.h>
+#include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <csignal>
 #include <cstring>
@@ -46,6 +48,17 @@ void copy_with_label(unique_fd from, unique_fd to, const std::string& label) {
   });
   if (!line.empty())
     flush();
+}
+
+/// Opens `pmi_descriptor` for the tasks, and returns its other end. Without it,
+/// MPICH fails too, but gets no advice.
+unique_fd listen_for_mpich() {
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return {};
+  const unique_fd theirs{ends[1]};
+  dup2(theirs.get(), pmi_descriptor);
+  return unique_fd{ends[0]};
 }
 
 class step_runner {
@@ -160,11 +173,20 @@ private:
           self_.report("error: *** STEP CANCELLED DUE TO TIME LIMIT ***");
         signal_tasks(std::exchange(is_late, true) ? SIGKILL : SIGTERM);
       }
+      refuse_mpich();
       auto status = 0;
       for (pid_t pid = 0; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
         if (auto ended = tasks_.extract(pid); ended && status != 0)
           record_failure(ended.mapped(), status);
     }
+  }
+
+  void refuse_mpich() {
+    if (char x = 0; !pmi_ || recv(pmi_.get(), &x, 1, MSG_DONTWAIT) <= 0)
+      return;
+    self_.report("error: Coppice has no PMI; start MPI programs with mpirun");
+    signal_tasks(SIGKILL);
+    pmi_ = {};
   }
 
   void record_failure(uint32_t task, int status) {
@@ -186,6 +208,7 @@ private:
 
   /// Another `srun` has started this one; see `run_parts`.
   bool is_part_ = job_environment_.contains(part_variable);
+  unique_fd pmi_ = plan_.tasks > 1 ? listen_for_mpich() : unique_fd{};
   /// The numbers of the running tasks, by process id.
   std::map<pid_t, uint32_t> tasks_;
   /// Write ends of the pipes that copy standard input to the tasks.

@@ -5,6 +5,7 @@
 
 #include "config/slurm/allocation.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/text/spelling.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -228,9 +229,11 @@ variables task_environment(const parsed_options& options, const variables& job,
   out["SLURM_STEP_NODELIST"] = join_list(own_hosts);
   out["SLURM_LAUNCH_NODE_IPADDR"] = hosts.size() > 1 ? hosts[0] : "127.0.0.1";
   // Each task of an MPI program would silently run as a separate program with
-  // one rank. These make MPICH and Open MPI abort, unless mpirun starts them.
+  // one rank. Unless mpirun starts them, these make Open MPI abort with advice,
+  // and MPICH ask srun.
   if (plan.tasks > 1 && !starts_mpi_daemons(options)) {
-    out["PMI_FD"] = "1023";
+    out["PMI_FD"] = std::to_string(pmi_descriptor);
+    out["MPIR_CVAR_PMI_VERSION"] = "1";
     out["PMIX_NAMESPACE"] = "start-MPI-programs-with-mpirun";
   }
   words devices;

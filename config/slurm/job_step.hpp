@@ -12,6 +12,10 @@
 
 namespace coppice::slurm {
 
+/// Where MPICH looks for its launcher. The number is high, so that it is no
+/// file of a program that has closed its inherited descriptors.
+inline constexpr int pmi_descriptor = 1023;
+
 struct step_plan {
   /// On all nodes together, divided in blocks.
   uint32_t tasks = 1;
