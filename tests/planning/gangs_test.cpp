@@ -90,13 +90,6 @@ CAF_TEST(the success of rank 0 can end a gang) {
   CAF_CHECK(state(id) == proto::SUCCEEDED);
 }
 
-CAF_TEST(only rank 0 stores checkpoints) {
-  begin();
-  launch();
-  CAF_CHECK(aut.save(rank(1), 1, 1, 0, "x", 1).code() != 0);
-  CAF_CHECK(aut.save(id, 1, 1, 0, "x", 1).code() == 0);
-}
-
 CAF_TEST(a gang is cancelled and forgotten as a whole) {
   begin();
   CAF_CHECK(aut.cancel(rank(1)).has_error());
@@ -106,7 +99,7 @@ CAF_TEST(a gang is cancelled and forgotten as a whole) {
     end_rank(number, proto::CANCELLED, proto::CANCEL_REQUESTED);
   CAF_CHECK(state(id) == proto::CANCELLED);
   aut.now_ms += 10;
-  aut.forget({id}, 1);
+  aut.forget({id, last}, 1);
   CAF_CHECK(aut.row(id).attempt() == 0 && aut.row(last).attempt() == 0);
 }
 

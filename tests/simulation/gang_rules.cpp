@@ -5,6 +5,8 @@
 
 #include "tests/simulation/trace.hpp"
 
+#include <sys/stat.h>
+
 #include <algorithm>
 
 namespace coppice::sim {
@@ -15,6 +17,12 @@ bool is_same_attempt(const execution& x, const execution& y) {
   return x.task == y.task && x.attempt == y.attempt;
 }
 
+/// Returns 0 if the file does not exist.
+ino_t inode_of(const std::filesystem::path& file) {
+  struct stat out {};
+  return ::stat(file.c_str(), &out) == 0 ? out.st_ino : 0;
+}
+
 } // namespace
 
 void check_rank_start(const ledger& book, const user_record& user, execution& x,
@@ -22,7 +30,7 @@ void check_rank_start(const ledger& book, const user_record& user, execution& x,
   for (auto& folder : book.worker_folders)
     for (auto& file : std::filesystem::recursive_directory_iterator{folder})
       if (file.path().filename() == input.filename())
-        x.inputs_at_start.insert(file.path());
+        x.inputs_at_start.insert(inode_of(file));
   for (auto& y : user.executions) {
     if (&y == &x || !is_same_attempt(x, y))
       continue;
@@ -32,9 +40,9 @@ void check_rank_start(const ledger& book, const user_record& user, execution& x,
             user.number, "the ranks differ in their version or checkpoint");
     if (x.first_step > 0)
       cover("case: resumed gang");
-    if (!x.inputs_at_start.contains(input))
+    if (inode_of(input) == 0)
       continue;
-    require(y.inputs_at_start.contains(input), 13, user.number,
+    require(y.inputs_at_start.contains(inode_of(input)), 13, user.number,
             "a rank has started before another one had its input");
     cover("case: gang with an input");
   }

@@ -132,6 +132,8 @@ void launcher::stop(command& x, const proto::StopCommand& order) {
   x.code->entry().is_dropped = is_first && is_drop;
   if (is_first && order.reason() == proto::ATTEMPT_TIMEOUT)
     check_timeout(x.code->user(), x.code->entry());
+  if (order.reason() == proto::RANK_STOPPED)
+    cover("reason: RANK_STOPPED");
   x.record.set_stop(order.reason());
   x.paused_until = {};
   x.killed_at = std::min<duration>(x.killed_at, now() + 1ms * order.grace_ms());

@@ -46,8 +46,9 @@ struct execution {
   /// The step from which it has resumed.
   uint32_t first_step = 0;
 
-  /// For a rank: the inputs that were in place on any worker at its start.
-  std::set<std::filesystem::path> inputs_at_start;
+  /// For a rank: the inodes of the inputs on all workers at its start. Their
+  /// paths can change at a launch.
+  std::set<ino_t> inputs_at_start;
   /// The number of the newest change that it has seen.
   uint32_t version = 0;
   limit_range limits;
