@@ -10,8 +10,8 @@ import sys
 from examples import ROOT, Reader  # Adds the folder of clocked_cluster to sys.path.
 from clocked_cluster import free_ports, try_out
 
-# tests/python/manual_test.py and snakemake_trial.py run these guides.
-TESTED_ELSEWHERE = ["functions.md", "snakemake.md"]
+# tests/python/manual_test.py, snakemake_trial.py and gang_programs_trial.py run these guides.
+TESTED_ELSEWHERE = ["functions.md", "snakemake.md", "several-nodes.md"]
 
 
 def follow(reader, page):
