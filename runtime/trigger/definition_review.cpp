@@ -132,6 +132,9 @@ result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
 constexpr auto node_conflicts_with_where
   = "cannot be used with 'where', which chooses the nodes itself; use 'label'";
 
+constexpr auto gang_conflicts_with_where
+  = "cannot be used with 'where', with which each node runs its own task";
+
 bool is_started_by_nodes(const proto::Schedule& x) {
   proto::Trigger trigger;
   *trigger.mutable_schedule() = x;
@@ -270,6 +273,9 @@ result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
     if (okay && has_own_nodes
         && !(job.task().node() + job.options().node()).empty())
       okay = definition_key_error("node", node_conflicts_with_where);
+    if (okay && has_own_nodes
+        && job.task().exec().nodes() + job.options().exec().nodes() > 0)
+      okay = definition_key_error("nodes", gang_conflicts_with_where);
     if (!okay)
       return error{okay.error().code,
                    "jobs." + job.name() + "." + okay.error().message};
@@ -286,6 +292,8 @@ result<> check_new_definition(const proto::Trigger& x) {
     return okay;
   if (is_for_nodes(x) && !x.task().node().empty())
     return definition_key_error("node", node_conflicts_with_where);
+  if (is_for_nodes(x) && x.task().exec().nodes() > 0)
+    return definition_key_error("nodes", gang_conflicts_with_where);
   return check_sample_task(x.task(), false);
 }
 

@@ -88,6 +88,10 @@ CAF_TEST(a job that can never start is refused) {
     diagnostics_of("[trigger.'p/t']\nevery = '1h'\ncommand = 'x'\nwhere = "
                    "'every-node'\nnode = 'a'")
       .starts_with("error f:5: trigger.p/t.node: cannot be used with 'where'"));
+  CAF_CHECK(
+    diagnostics_of("[trigger.'p/t']\nevery = '1h'\ncommand = 'x'\nwhere = "
+                   "'every-node'\nnodes = 2")
+      .starts_with("error f:5: trigger.p/t.nodes: cannot be used with"));
 }
 
 CAF_TEST(their neighbours pass without a word) {

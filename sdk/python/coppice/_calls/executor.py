@@ -31,7 +31,8 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 #: The task options that an executor with a pool of processes refuses.
-NOT_WITH_POOL = {"output", "resume", "resume_every", "continue_on", "attempt_timeout", "warn_signal", "warn_before"}
+NOT_WITH_POOL = {"output", "resume", "resume_every", "continue_on", "attempt_timeout", "warn_signal", "warn_before",
+                 "nodes"}
 
 
 def shut_down_in_thread(tracker: Tracker) -> None:
