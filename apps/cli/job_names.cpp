@@ -54,8 +54,16 @@ exit_code find_last_run(context& ctx, const std::string& path, last_run& out) {
   last_run_finder finder{name, ""};
   output_step step;
   while (!step.failure && finder.queried_node().empty()) {
+    auto answer = ctx.cluster().ask(finder.next());
+    // For a member, NAME/RANK looks like a flow of somebody else's product.
+    if (answer
+        && static_cast<ec>(answer.value().error().code()) == ec::forbidden) {
+      out.remark = answer.value().error().message();
+      return exit_code::success;
+    }
     proto::Reply reply;
-    if (auto code = exit_code::success; !ctx.ask(finder.next(), reply, code))
+    if (auto code = exit_code::success;
+        !ctx.take_reply(std::move(answer), reply, code))
       return code;
     if (auto id = finder.on_reply(reply, step)) {
       out = {*id, "the last run of " + name + " is "

@@ -194,6 +194,12 @@ def check_colleagues(x):
         x.forbids(who, "change", y.task, "--env=A=1")
 
 
+def check_ranks(x):
+    """A member can name a rank, although NAME/RANK looks like a flow of another product."""
+    x.ask("run", "--wait", "--name=solo", "--nodes=1", "--", "printenv", "COPPICE_RANK", client="cy")
+    assert x.ask("logs", "solo/0", client="cy") == "0\n"
+
+
 def check_children(x):
     """The tasks that a task submits are its owner's, and stay within the caps."""
     x.ask("product", "set", "text", "--max-slots=2")
@@ -300,7 +306,7 @@ def main():
                                ["olga", "operator", "--user=olga"], ["otto", "operator"]):
                 x.ask("tls", "join", x.first.address, x.invite("client", who, *rest), client=who)
             for check in (check_accounts, check_both_ways, check_colleagues, check_children, check_pools_and_slurm_jobs,
-                          check_events, check_changes, check_revocation):
+                          check_ranks, check_events, check_changes, check_revocation):
                 print(check.__doc__, flush=True)
                 check(x)
     return 0
