@@ -76,7 +76,9 @@ void count_rank_end(context ctx, const task_id& id, proto::GangRow& gang,
       gang.set_is_stopping(true);
     return;
   }
-  gang.set_is_stopping(true);
+  // Rank 0 may still be saving the state from which all want to continue.
+  if (rank == 0 || item.reason() != proto::CONTINUED)
+    gang.set_is_stopping(true);
   auto end = end_for_gang(gang, item);
   if (gang.has_deciding_end()
       && weight_of_end(end) <= weight_of_end(gang.deciding_end()))

@@ -59,6 +59,15 @@ CAF_TEST(a failure after the success of rank 0 fails the gang) {
   CAF_CHECK(last_attempt().deciding_rank() == 2 && aut.row(id).tries() == 1);
 }
 
+CAF_TEST(a rank that asks to continue does not stop rank 0) {
+  begin();
+  launch();
+  end_rank(1, proto::FAILED, proto::CONTINUED);
+  CAF_CHECK(!aut.row(id).gang().is_stopping());
+  end_rank(0, proto::FAILED, proto::CONTINUED);
+  CAF_CHECK(aut.row(id).gang().is_stopping());
+}
+
 CAF_TEST(a lost node decides although another rank has failed first) {
   begin();
   launch();
