@@ -78,7 +78,7 @@ void task_tracker_state::propose(proto::Command x, outcome_handler f) {
         mark_ready(ready_after(outcome).items);
         f(outcome);
         schedule_wait_review();
-        review_gangs();
+        reconcile_gangs();
       },
       [f](caf::error& err) {
         proto::Outcome failed;
@@ -306,7 +306,7 @@ void task_tracker_state::on_tick() {
   send_orders();
   answer_changes(self->clock().now());
   review_silences();
-  review_gangs();
+  reconcile_gangs();
   give_up_unconfirmed();
   wake();
   // For the ends that nobody announces, such as those of skipped jobs.

@@ -234,7 +234,7 @@ struct task_tracker_state {
   void send_warnings();
 
   /// Launches and stops the ranks of gangs, as far as that is due.
-  void review_gangs();
+  void reconcile_gangs();
 
   // -- handlers: regenerations (task_tracker_regenerations.cpp) ---------------
 

@@ -189,8 +189,8 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       if (auto line
           = silences.explain({id.value(), task.value().attempt()}, book))
         out.add_lines(std::move(*line));
-      for (auto& line :
-           gangs.explain(view, book, {id.value(), task.value().attempt()}))
+      for (auto& line : gangs.explain(view, book, sessions,
+                                      {id.value(), task.value().attempt()}))
         out.add_lines(std::move(line));
       if (auto line = explain_node_wait(view, task.value()); !line.empty())
         out.add_lines(std::move(line));

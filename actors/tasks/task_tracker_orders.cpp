@@ -47,12 +47,12 @@ void task_tracker_state::repeat_orders(const attempt_key& key) {
     stop_attempt(x->worker, key, *x->stopping);
 }
 
-void task_tracker_state::review_gangs() {
+void task_tracker_state::reconcile_gangs() {
   auto now = self->clock().now();
   if (!gangs.is_due(now))
     return;
   auto due = store->read([&](const table_view& view, uint64_t) {
-    return gangs.review(view, book, now);
+    return gangs.reconcile(view, book, now);
   });
   if (!due)
     return log::error("{} cannot read its gangs: {}", options.group,

@@ -97,7 +97,7 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     if (report.has_progress())
       book.progress(key, std::move(*report.mutable_progress()), now);
   }
-  review_gangs();
+  reconcile_gangs();
   for (auto& limit : x.confirmed())
     orders.confirm(limit);
   if (x.confirmed_size() > 0)

@@ -438,6 +438,15 @@ result<allocation> plan_allocation(const parsed_options& options,
   while (!out && ++nodes <= limit)
     if (auto wider = allocation_planner{options, cluster, asked, nodes}.plan())
       out = std::move(wider);
+  if (!out && limit > 1
+      && out.error().message.find("no single node") != std::string::npos)
+    out.error().message += ", and more nodes do not suffice either";
+  if (auto min = parse_number(options.text("nodes"));
+      out && min > out.value().nodes)
+    out.value().warnings.push_back("can't run " + std::to_string(asked.tasks)
+                                   + " processes on " + std::to_string(*min)
+                                   + " nodes, setting nnodes to "
+                                   + std::to_string(out.value().nodes));
   return out;
 }
 

@@ -27,7 +27,7 @@ bool take_turn(std::optional<gang_watch::time_point>& last,
 
 } // namespace
 
-struct gang_watch::gang_review {
+struct gang_watch::gang_reconciler {
   void run() {
     if (row.gang().is_stopping() || std::ranges::any_of(x.reports, [](auto& y) {
           return y.second.is_stopping();
@@ -124,8 +124,9 @@ gang_watch::watched_gang* gang_watch::find(const attempt_key& rank) {
   return i == gang_of_.end() ? nullptr : &gangs_.at({i->second, rank.attempt});
 }
 
-gang_watch::steps gang_watch::review(const table_view& view,
-                                     const lease_book& book, time_point now) {
+gang_watch::steps gang_watch::reconcile(const table_view& view,
+                                        const lease_book& book,
+                                        time_point now) {
   steps out;
   due_at_ = now + interval;
   for (auto i = gangs_.begin(); i != gangs_.end();) {
@@ -141,7 +142,7 @@ gang_watch::steps gang_watch::review(const table_view& view,
         gangs_.erase(std::prev(i));
         continue;
       }
-      gang_review{key, x, row, book, now, out}.run();
+      gang_reconciler{key, x, row, book, now, out}.run();
     }
     due_at_ = std::min(due_at_, x.due_at);
   }
@@ -150,6 +151,7 @@ gang_watch::steps gang_watch::review(const table_view& view,
 
 std::vector<std::string> gang_watch::explain(const table_view& view,
                                              const lease_book& book,
+                                             const worker_sessions& sessions,
                                              const attempt_key& gang) const {
   auto known = gangs_.find(gang);
   auto row = get_task(view, gang.task);
@@ -157,7 +159,9 @@ std::vector<std::string> gang_watch::explain(const table_view& view,
     return {};
   std::vector<std::string> out;
   auto& state = row->gang();
-  if (state.has_deciding_end())
+  if (state.has_own_end() && !state.is_stopping())
+    out.emplace_back("rank 0 has succeeded, and waits for the other ranks");
+  if (state.has_deciding_end() && state.is_stopping())
     out.push_back("rank " + std::to_string(state.deciding_rank())
                   + " has ended, so the other ranks are being stopped");
   auto ranks = ranks_of(gang.task, *row, state.nodes());
@@ -168,7 +172,8 @@ std::vector<std::string> gang_watch::explain(const table_view& view,
     if (!held || report == known->second.reports.end())
       continue;
     auto name = "rank " + std::to_string(i) + " on node " + held->worker.node;
-    if (book.silence_of({ranks[i], gang.attempt}))
+    if (book.silence_of({ranks[i], gang.attempt})
+        || !sessions.is_connected(held->worker))
       out.push_back(name + " is silent; 'coppice explain "
                     + to_string(gang.task) + '/' + std::to_string(i)
                     + "' shows how long it is waited for");

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "planning/tracking/worker_sessions.hpp"
 #include "proto/cluster.pb.h"
 #include "runtime/lease/lease_book.hpp"
 #include "storage/rows/task_tables.hpp"
@@ -51,12 +52,13 @@ public:
   }
 
   /// Returns the steps that are due, and forgets the gangs that have ended.
-  steps review(const table_view& view, const lease_book& book, time_point now);
+  steps reconcile(const table_view& view, const lease_book& book,
+                  time_point now);
 
   /// Describes for users what the current attempt of a gang waits for.
-  std::vector<std::string> explain(const table_view& view,
-                                   const lease_book& book,
-                                   const attempt_key& gang) const;
+  std::vector<std::string>
+  explain(const table_view& view, const lease_book& book,
+          const worker_sessions& sessions, const attempt_key& gang) const;
 
 private:
   struct watched_gang {
@@ -74,8 +76,8 @@ private:
     std::optional<proto::Reason> save_reason;
   };
 
-  /// What one gang is reviewed with.
-  struct gang_review;
+  /// Finds the steps of one gang.
+  struct gang_reconciler;
 
   watched_gang* find(const attempt_key& rank);
 

@@ -8,6 +8,7 @@
 #include "storage/rows/gang_rows.hpp"
 
 #include <string>
+#include <utility>
 
 namespace coppice {
 
@@ -57,14 +58,20 @@ std::optional<proto::Cause>
 cause_in_gang(const table_view& view, const task_id& id,
               const proto::TaskRow& row, const proto::Attempt& x) {
   auto number = x.deciding_rank();
+  if (!x.has_deciding_rank() || std::cmp_greater_equal(number, x.nodes_size()))
+    return std::nullopt;
   auto ranks = ranks_of(id, row, number + 1);
-  auto own = x.has_deciding_rank() && number < ranks.size()
+  auto own = number < ranks.size()
                ? get_attempt(view, ranks[number], x.number())
                : std::nullopt;
-  if (!own)
-    return std::nullopt;
+  // The ranks get new rows when a change adds nodes.
+  if (!own) {
+    own = x;
+    own->set_node(x.nodes(static_cast<int>(number)));
+    own->clear_output();
+  }
   auto out
-    = cause_in_attempt(to_string(ranks[number]), *own, describe_failure(x));
+    = cause_in_attempt(to_string(ranks.back()), *own, describe_failure(x));
   out.set_text("rank " + std::to_string(number) + ", " + out.text());
   out.set_path(to_string(id)
                + (number > 0 ? '/' + std::to_string(number) : ""));

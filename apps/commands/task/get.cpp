@@ -102,16 +102,6 @@ bool cluster_supports_get(context& ctx, const get_options& what,
          || ctx.expect_format({changes_format, "--checkpoint"}, code);
 }
 
-/// Prints the task's warning, if any, e.g. that its outputs may be incomplete.
-void repeat_warning(context& ctx, const std::string& id) {
-  proto::Request request;
-  request.mutable_get()->add_ids(id);
-  if (auto reply = ctx.cluster().ask(std::move(request)))
-    for (auto& x : reply.value().get().items())
-      if (!x.task().warning().empty())
-        ctx.complain("warning: " + x.task().warning());
-}
-
 exit_code list_outputs(context& ctx, const get_options& what, bool json) {
   if (auto code = exit_code::success; !cluster_supports_get(ctx, what, code))
     return code;
@@ -303,5 +293,14 @@ const command get_command_info{
   .declare = declare_get,
   .prepare = prepare_get,
 };
+
+void repeat_warning(context& ctx, const std::string& id) {
+  proto::Request request;
+  request.mutable_get()->add_ids(id);
+  if (auto reply = ctx.cluster().ask(std::move(request)))
+    for (auto& x : reply.value().get().items())
+      if (!x.task().warning().empty())
+        ctx.complain("warning: " + x.task().warning());
+}
 
 } // namespace coppice

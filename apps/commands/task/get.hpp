@@ -37,4 +37,7 @@ struct get_options {
 /// Fetches the outputs of a task, and prints any errors.
 exit_code get_outputs(context& ctx, const get_options& what);
 
+/// Prints the task's warning, if any, e.g. that its outputs may be incomplete.
+void repeat_warning(context& ctx, const std::string& id);
+
 } // namespace coppice

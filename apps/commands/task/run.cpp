@@ -87,10 +87,14 @@ exit_code follow_to_end(context& ctx, const run_command_options& what,
   // task.
   run_follower follower{ctx};
   proto::SubmitReply::Item item;
-  if (auto code = exit_code::success; !submit_run(ctx, what, item, code))
+  if (auto unused = exit_code::success; !submit_run(ctx, what, item, unused))
     return follow_failed;
   id = item.id();
-  return follower.follow(id, what.quiet);
+  auto code = follower.follow(id, what.quiet);
+  // The output of rank 0 has no warning about the files of other ranks.
+  if (what.spec.exec().nodes() > 1)
+    repeat_warning(ctx, id);
+  return code;
 }
 
 exit_code run_followed(context& ctx, run_command_options what) {

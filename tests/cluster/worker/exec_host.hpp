@@ -142,6 +142,11 @@ private:
     send_to_launcher([this, start = x.start] { launcher_.launch(start); });
   }
 
+  /// Gangs are left to the cluster simulation.
+  void perform(command& x, command_actions::report_ready&) {
+    require(false, 3, "an ordinary command waits for other ranks", x.start.key);
+  }
+
   void perform(command& x, command_actions::stop_process& what) {
     send_to_launcher([this, id = x.start.launch_id, what] {
       launcher_.stop(id, what.grace, what.why);

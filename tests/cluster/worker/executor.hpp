@@ -290,6 +290,10 @@ private:
     });
   }
 
+  void perform(worker_actions::launch_rank&) {
+    require(false, 3, "an ordinary command is launched as a rank");
+  }
+
   void perform(worker_actions::renumber_run& x) {
     world_.record("take command", x.to);
     world_.history.take_over(x.from, x.to);

@@ -81,6 +81,8 @@ CAF_TEST(a job on several nodes asks for the resources of one) {
     CAF_CHECK(x.exec().ends_with_first_rank());
   }
   CAF_CHECK(spec_of("-N1 -n8").exec().nodes() == 0);
+  CAF_CHECK(translate("-N3 -n2").value().warnings.at(0).ends_with("to 2"));
+  CAF_CHECK(translate("-n70").error().message.ends_with("suffice either"));
 }
 
 CAF_TEST(a node of unknown size is the last choice and causes a warning) {
