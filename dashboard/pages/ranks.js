@@ -10,7 +10,8 @@ import { Section, State } from '../parts.js';
 /** @param {{x: Json, number: number, isFirst: boolean}} props */
 const Rank = ({ x, number, isFirst }) => html`<tr>
   <td class="whole"><a href="#/tasks/${x.id}">rank ${number}</a></td>
-  <td class="whole">${x.state === 'CANCELLED' ? html`<span class="soft">stopped</span>` : html`<${State} state=${x.state} />`}
+  <td class="whole">${x.state === 'CANCELLED'
+    ? html`<span class="soft">stopped</span>` : html`<${State} state=${x.state} />`}
     ${isFirst && ' first'}</td>
   <td>${x.node && html`<a href="#/nodes/${x.node}">${x.node}</a>`}</td><td class="soft long-text">${x.cause}</td></tr>`;
 
