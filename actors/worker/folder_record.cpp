@@ -6,10 +6,14 @@
 #include "actors/worker/kinds/small_file.hpp"
 #include "files/target_folder.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/worker/folder_rules.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <cstdio>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -19,6 +23,8 @@ namespace coppice {
 namespace {
 
 constexpr auto record_file_name = ".coppice-record";
+
+constexpr auto draft_file_name = ".coppice-record-new";
 
 constexpr size_t max_record_bytes = size_t{1} << 20;
 
@@ -34,8 +40,12 @@ const std::string& own_boot_id() {
 
 void write_record(const std::filesystem::path& folder, proto::FolderRecord x) {
   x.set_boot_id(own_boot_id());
-  if (x.work_id() != 0
-      && !write_small_file(folder / record_file_name, x.SerializeAsString()))
+  if (x.work_id() == 0)
+    return;
+  // The old record stays until the new one is complete.
+  auto draft = folder / draft_file_name;
+  if (!write_small_file(draft, x.SerializeAsString())
+      || ::rename(draft.c_str(), (folder / record_file_name).c_str()) != 0)
     remove_record(folder);
 }
 
@@ -56,18 +66,24 @@ read_record(const std::filesystem::path& folder) {
 
 result<>
 sync_recorded_folders(const std::vector<std::filesystem::path>& folders) {
-  std::vector<std::pair<std::filesystem::path, proto::FolderRecord>> unsynced;
-  for (auto& folder : folders)
-    if (auto x = read_record(folder); x && !x->is_synced())
-      unsynced.emplace_back(folder, std::move(*x));
-  if (unsynced.empty())
+  auto first = std::ranges::find_if(folders, [](auto& folder) {
+    auto x = read_record(folder);
+    return x && !x->is_synced();
+  });
+  if (first == folders.end())
     return ok();
-  auto disk = target_folder::open(unsynced.front().first.parent_path(), {});
+  auto disk = target_folder::open(first->parent_path(), {});
   if (auto done = disk ? disk.value().sync() : disk.error(); !done)
     return done;
-  for (auto& [folder, x] : unsynced) {
-    x.set_is_synced(true);
-    write_record(folder, std::move(x));
+  for (auto& path : folders) {
+    // EXECUTOR_FILES may move the folder at any moment.
+    const unique_fd fd{::open(path.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC)};
+    auto folder = "/proc/self/fd/" + std::to_string(fd.get());
+    if (auto x = fd ? read_record(folder) : std::nullopt;
+        x && !x->is_synced()) {
+      x->set_is_synced(true);
+      write_record(folder, std::move(*x));
+    }
   }
   return disk.value().sync();
 }
