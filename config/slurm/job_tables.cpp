@@ -124,8 +124,8 @@ constexpr std::string_view job_details[] = {
   "Partition={{partition}}",
   "NodeList={{node}}",
   "BatchHost={{host}}",
-  "NumNodes={{nodes}} NumCPUs={{cpus}} NumTasks={{tasks}} "
-  "CPUs/Task={{cpuspertask}}",
+  ("NumNodes={{nodes}} NumCPUs={{cpus}} NumTasks={{tasks}} "
+   "CPUs/Task={{cpuspertask}}"),
   "TRES={{tres}}",
   "Command={{command}}",
   "WorkDir={{workdir}}",
