@@ -34,10 +34,10 @@ std::string irreplaceable(const part_path& x) {
          + node + "', or 'coppice kill --yes /" + to_string(x) + "'";
 }
 
-/// Requests an action on a part.
-bool ask_part(context& ctx, const part_path& x, proto::Request request,
-              proto::PartReply& out, exit_code& code) {
-  auto answer = ctx.cluster().ask(std::move(request));
+/// Like `context::take_reply`, for a request to a part.
+bool take_part_reply(context& ctx, const part_path& x,
+                     result<proto::Reply> answer, proto::PartReply& out,
+                     exit_code& code) {
   if (!answer) {
     code = ctx.complain_of_silence(answer.error());
     return false;
@@ -53,6 +53,13 @@ bool ask_part(context& ctx, const part_path& x, proto::Request request,
   }
   out = std::move(*reply.mutable_part());
   return true;
+}
+
+/// Requests an action on a part.
+bool ask_part(context& ctx, const part_path& x, proto::Request request,
+              proto::PartReply& out, exit_code& code) {
+  return take_part_reply(ctx, x, ctx.cluster().ask(std::move(request)), out,
+                         code);
 }
 
 result<part_path> one_part(const arguments& args) {
@@ -93,12 +100,12 @@ result<action> prepare_inspect(const arguments& args) {
 
 // -- restart, kill ------------------------------------------------------------
 
-/// Changes a part and prints the outcome: "executor-0 is started again."
-exit_code change_part(context& ctx, const part_path& x,
-                      proto::Request request) {
+/// Prints the outcome of a change: "executor-0 is started again."
+exit_code report_change(context& ctx, const part_path& x,
+                        result<proto::Reply> answer) {
   proto::PartReply reply;
   auto code = exit_code::success;
-  if (!ask_part(ctx, x, std::move(request), reply, code))
+  if (!take_part_reply(ctx, x, std::move(answer), reply, code))
     return code;
   if (!reply.would_stop().empty()) {
     ctx.complain(reply.would_stop() + ". Use 'coppice restart --yes /"
@@ -123,12 +130,40 @@ result<action> prepare_restart(const arguments& args) {
     auto request = request_for(x);
     request.mutable_part()->set_restart(true);
     request.mutable_part()->set_force(force);
-    return change_part(ctx, x, std::move(request));
+    return report_change(ctx, x, ctx.cluster().ask(std::move(request)));
   }};
 }
 
 void declare_kill(po::options_description& x) {
   x.add_options()("yes", "kill the part even if its whole node has to restart");
+}
+
+/// Returns when the process of a node began, or nothing if it does not answer.
+std::optional<int64_t> start_of_node(context& ctx, const std::string& node) {
+  proto::Request request;
+  request.mutable_tree()->set_node(node);
+  auto reply = ctx.cluster().ask(std::move(request));
+  if (!reply || !reply.value().has_tree())
+    return std::nullopt;
+  return reply.value().tree().root().since_ms();
+}
+
+/// Kills a part whose node may end before its answer has left. A new process
+/// of the node then proves that the kill has worked.
+exit_code kill_with_node(context& ctx, const part_path& x,
+                         const proto::Request& request) {
+  auto before = start_of_node(ctx, x.node);
+  auto answer = ctx.cluster().ask(request);
+  auto is_lost = !answer
+                 || static_cast<ec>(answer.value().error().code())
+                      == ec::deadline_exceeded;
+  if (before && is_lost
+      && start_of_node(ctx, x.node).value_or(*before) != *before) {
+    proto::Reply killed;
+    killed.mutable_part()->add_lines("is killed");
+    answer = killed;
+  }
+  return report_change(ctx, x, std::move(answer));
 }
 
 result<action> prepare_kill(const arguments& args) {
@@ -138,7 +173,8 @@ result<action> prepare_kill(const arguments& args) {
   return action{[x = path.value(), force = args.has("yes")](context& ctx) {
     auto request = request_for(x);
     request.mutable_part()->mutable_kill()->set_force(force);
-    return change_part(ctx, x, std::move(request));
+    return force ? kill_with_node(ctx, x, request)
+                 : report_change(ctx, x, ctx.cluster().ask(std::move(request)));
   }};
 }
 
