@@ -7,6 +7,9 @@
 //   worker_scale [WORKERS] [--shards N] [--spread no|yes] [--rest SECONDS]
 //                [--folder DIR] [--program FILE]
 //
+// By default, each measurement lasts as long as the interval at which a worker
+// reports to quiet shards, so that it includes that cost exactly once.
+//
 // A worker's tasks come from one shard, or with "--spread yes" from many.
 //
 // The manager is real. One process imitates the workers, with the real code for
@@ -211,7 +214,7 @@ int main(int argc, char** argv) {
                            {{"count", "2000"},
                             {"shards", "16"},
                             {"spread", "no"},
-                            {"rest", "60"},
+                            {"rest", "300"},
                             {"folder", "."},
                             {"program", COPPICE_BINARY}});
     use_disk(std::filesystem::absolute(xs["folder"]));

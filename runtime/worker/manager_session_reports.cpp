@@ -21,7 +21,7 @@ constexpr size_t max_reports_in_flight = 4;
 
 /// Even a quiet shard gets a report and a pull this often, in case its leader
 /// has lost track of the worker.
-constexpr std::chrono::seconds quiet_interval{60};
+constexpr std::chrono::minutes quiet_interval{5};
 
 } // namespace
 
