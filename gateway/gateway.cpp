@@ -261,8 +261,9 @@ private:
   void start_actors(const node_config& config, const node_surroundings& here) {
     http_bridge_options options;
     options.cluster = here.cluster;
-    options.on_tokens = [book = book_, known = known_](auto& x) {
-      book->store(std::make_shared<const api::token_book>(x));
+    options.on_tokens = [book = book_, known = known_,
+                         is_open = config.http.anonymous](auto& x) {
+      book->store(std::make_shared<const api::token_book>(x, is_open));
       known->release();
     };
     supervise(here, "http_bridge", bridge_, http_bridge, options);

@@ -31,6 +31,12 @@ proto::Reply missing_credential_reply(const std::string& node) {
                      "'coppice tls join', and then a restart");
 }
 
+void add_current_managers(const table_view& view, auto& out) {
+  for (auto& row : get_managers(view))
+    if (!row.removed())
+      *out.add_managers() = row;
+}
+
 } // namespace
 
 result<> directory_state::complete_fleet(proto::InviteRequest& x) const {
@@ -72,6 +78,13 @@ void directory_state::invite(proto::Request& x, const reply_handler& f) {
     options.trust_keeper, std::move(x), [this, note, f](proto::Reply& made) {
       if (made.has_error())
         return f(made);
+      made.mutable_invite()->set_cluster(options.cluster);
+      read_cluster([&](const table_view& view) {
+        add_current_managers(view, *made.mutable_invite());
+        made.mutable_invite()->set_misses_member_workers(
+          note.invited().holder().role() == proto::MEMBER
+          && !has_member_workers(view));
+      });
       // Managers are invited before there is a leader, so such invitations
       // appear only in the node's log.
       auto& who = note.invited();
@@ -172,10 +185,12 @@ void directory_state::check_in(const lead_info& to,
   if (auto okay = expect_format(*to.store, trust_format); !okay)
     return answer(refusal(ec::conflict, okay.error().message));
   proto::TrustRow trust;
+  proto::CheckInReply known_managers;
   credential_rows unrecorded{x.clients().begin(), x.clients().end()};
   unrecorded.push_back(x.credential());
   auto read = read_cluster([&](const table_view& view) {
     trust = get_trust(view);
+    add_current_managers(view, known_managers);
     std::erase_if(unrecorded, [&](auto& used) {
       // The credentials of fleet nodes are not recorded.
       if (!check_identity(used.holder()) || !used.holder().fleet().empty())
@@ -187,7 +202,12 @@ void directory_state::check_in(const lead_info& to,
   if (!read)
     return answer(not_leader(cluster_group));
   if (trust.version() == x.known())
-    return record_uses(to, std::move(unrecorded), f);
+    return record_uses(to, std::move(unrecorded),
+                       [known_managers, f](proto::Reply& reply) {
+                         if (reply.has_check_in())
+                           *reply.mutable_check_in() = known_managers;
+                         f(reply);
+                       });
   // Send new revocations without waiting for a write. The node reports its
   // credentials again at its next check-in.
   proto::Reply reply;

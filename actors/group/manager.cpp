@@ -213,13 +213,18 @@ void manager_state::on_tick() {
 }
 
 std::string manager_state::obstacle() const {
-  // Without its tables it would refuse a leader that it does not know.
+  // Without its tables, it needs one manager that names the others.
   auto& configured = options.groups.replicate.managers;
-  for (auto& x : facts.managers)
-    if (!x.removed()
-        && std::ranges::count(configured, x.name(), &proto::ManagerRow::name)
-             == 0)
-      return "its cluster.managers does not name manager " + x.name();
+  auto is_contact = [&](const proto::ManagerRow& x) {
+    return !x.removed() && x.name() != options.groups.replicate.node
+           && (options.groups.replicate.has_saved_managers
+               || std::ranges::count(configured, x.name(),
+                                     &proto::ManagerRow::name)
+                    > 0);
+  };
+  if (facts.managers.size() > 1
+      && std::ranges::none_of(facts.managers, is_contact))
+    return "its cluster.managers names no other manager";
   std::error_code err;
   auto free = std::filesystem::space(options.dir, err).available;
   auto needed

@@ -53,7 +53,7 @@ proto::Manager& add_manager(proto::ManagersReply& out, uint64_t member) {
 std::vector<proto::ManagerRow> state_replicator_state::roster() const {
   if (!is_cluster() || !member->has_tables())
     return options.managers;
-  manager_sources known{options.managers, {}};
+  manager_sources known{options.managers, {}, options.has_saved_managers};
   auto read = store->read([&](const table_view& view, uint64_t) {
     known.stored = get_managers(view);
   });

@@ -34,6 +34,8 @@ struct state_replicator_options {
   /// In the cluster group: the managers in the config file. In a shard: all
   /// managers, until a `cluster_facts` arrives.
   std::vector<proto::ManagerRow> managers;
+  /// See `node_config::cluster_section`.
+  bool has_saved_managers = false;
   /// In a shard: the table format of the cluster group, until a `cluster_facts`
   /// arrives.
   uint32_t format = tables_format;

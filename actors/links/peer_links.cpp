@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/ticks.hpp"
+#include "config/node/saved_managers.hpp"
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
@@ -149,6 +150,8 @@ void peer_links_state::on_roster(group_roster& x) {
           name, row.name());
       drop_peer(row.name());
     } else if (auto address = parse_host_port(row.address())) {
+      if (auto known = peers.find(row.name()); known != peers.end())
+        known->second.address = address.value();
       add_peer(row.name(), address.value());
     }
   }
@@ -268,6 +271,7 @@ proto::ManagerHello peer_links_state::introduction() const {
   if (auto own = lineage())
     x.set_lineage(*own);
   x.mutable_voters()->Add(voters.begin(), voters.end());
+  x.mutable_managers()->Add(managers.begin(), managers.end());
   for (auto& [group, lead] : leads)
     if (lead.leader == options.member) {
       auto& claim = *x.add_leads();
@@ -342,11 +346,19 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
     self->monitor(to.directory);
   }
   to.hello = x;
+  learn_managers(x);
   link_replicas(x, theirs);
   pass_claims(x);
   try_found();
   tell_leaders();
   return std::nullopt;
+}
+
+void peer_links_state::learn_managers(const proto::ManagerHello& x) {
+  // For the managers in its own tables, those decide who has been removed.
+  for (auto& [whom, address] : list_of_managers(x.managers()))
+    if (std::ranges::count(managers, whom, &proto::ManagerRow::name) == 0)
+      add_peer(whom, address);
 }
 
 void peer_links_state::look_for_lost_data() {

@@ -138,6 +138,10 @@ struct peer_links_state {
                              const directory_actor& from,
                              const peer_actors& replicas);
 
+  /// Connects to the managers that only a peer knows. One of them may lead, and
+  /// so be the only source of the tables.
+  void learn_managers(const proto::ManagerHello& x);
+
   /// Tells this manager's replicas about those of the peer, group by group.
   void link_replicas(const proto::ManagerHello& x, const peer_actors& theirs);
 

@@ -4,6 +4,7 @@
 #include "actors/links/trust_keeper.hpp"
 
 #include "actors/replies.hpp"
+#include "config/node/saved_managers.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
@@ -158,6 +159,11 @@ void trust_keeper_state::check_in() {
       unreported.insert(clients.begin(), clients.end());
     if (reply.check_in().has_trust())
       on_trust(reply.check_in().trust());
+    if (auto managers = list_of_managers(reply.check_in().managers());
+        !managers.empty() && !options.managers_file.empty())
+      if (auto saved = save_managers(options.managers_file, managers); !saved)
+        tls::complain("cannot save the list of managers: "
+                      + saved.error().message);
   };
   self->request(contacts.cluster, trust_answer_timeout, std::move(request))
     .then(done, [done](const caf::error&) { done({}); });

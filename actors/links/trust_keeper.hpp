@@ -47,6 +47,8 @@ struct trust_keeper_options {
   std::chrono::milliseconds interval{2'000};
   /// Obtains a new credential for a fleet node whose credential has expired.
   std::function<result<tls::credential>()> join_again{};
+  /// Where to save the cluster's managers; empty for nowhere.
+  std::filesystem::path managers_file{};
 };
 
 /// Returns the invitations of the node that has *keys*.

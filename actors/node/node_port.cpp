@@ -41,6 +41,8 @@ api_actor node_port::start_keeper() {
   // reach the cluster through them.
   if (config_.node.roles.manager)
     options.interval = std::chrono::milliseconds{500};
+  if (config_.cluster.has_saved_managers)
+    options.managers_file = config_.managers_file();
   if (!config_.fleet().empty())
     options.join_again = [this] {
       auto own = enrol_in_fleet(config_, {});

@@ -70,6 +70,7 @@ state_replicator_options replication(const node_config& x, uint64_t member,
     = options.raft.max_inflight_entries * options.raft.max_entry_bytes;
   options.reserve_bytes = x.storage.reserve_bytes;
   options.node = x.node.id;
+  options.has_saved_managers = x.cluster.has_saved_managers;
   for (auto& manager : x.cluster.managers) {
     auto& row = options.managers.emplace_back();
     row.set_name(manager.node);

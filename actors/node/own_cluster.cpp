@@ -33,6 +33,7 @@ constexpr size_t max_own_entry_bytes = size_t{32} << 20;
 node_config alone(node_config x) {
   x.cluster.name += " of node " + x.node.id;
   x.cluster.managers.clear();
+  x.cluster.has_saved_managers = false;
   x.cluster.shards = 1;
   x.services.clear();
   x.regeneration.automatic = false;

@@ -11,6 +11,7 @@
 #include "apps/keeper/signal_watch.hpp"
 #include "apps/launcher/delegation.hpp"
 #include "config/node/data_folder.hpp"
+#include "config/node/saved_managers.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/crash_report.hpp"
 #include "runtime/os/journal.hpp"
@@ -32,6 +33,7 @@
 #include <cstring>
 #include <optional>
 #include <string>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -382,7 +384,10 @@ private:
 
   /// Returns whether no other node has the state that this one has.
   bool is_only_manager() const {
-    return config_.node.roles.manager && config_.cluster.managers.size() <= 1;
+    auto current = config_;
+    std::ignore
+      = load_saved_managers(current); // Or else the list at its start.
+    return current.node.roles.manager && current.cluster.managers.size() <= 1;
   }
 
   /// Detects that the data folder was deleted. From then on only files that are

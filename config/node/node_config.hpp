@@ -103,6 +103,8 @@ struct node_config {
     std::filesystem::path key{};
     /// Whether other machines may use plain HTTP although there is HTTPS.
     bool plain = false;
+    /// Whether this machine needs no token while the cluster has none.
+    bool anonymous = true;
     /// Address at which it redirects plain HTTP to HTTPS; `nullopt` for none.
     std::optional<host_port> redirect{};
     /// The folder from which that address serves ACME challenges; may be empty.
@@ -246,6 +248,8 @@ struct node_config {
     /// Managers that found the cluster together, including this one. Empty if
     /// this one founds it alone.
     std::vector<manager_address> managers;
+    /// Whether *managers* and `worker.managers` are those in `managers_file`.
+    bool has_saved_managers = false;
     /// Number of shards for the tasks; it can be raised, never lowered.
     uint32_t shards = 1;
     /// How long all managers must run a newer version before the cluster uses
@@ -329,6 +333,11 @@ struct node_config {
   /// Returns `tls.dir`, or else `data.dir` with ".tls" appended: a credential
   /// must outlast the data, which users remove or restore.
   std::filesystem::path tls_folder() const;
+
+  /// Returns where a node with TLS saves the managers that the cluster names.
+  std::filesystem::path managers_file() const {
+    return tls_folder() / "managers";
+  }
 
   /// Returns where attempts have their folders if there is a `worker.user`, who
   /// may not enter the data folder: `data.dir` with ".work" appended.

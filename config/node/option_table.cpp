@@ -111,6 +111,11 @@ void add_tls(std::vector<option>& xs) {
      "such as a proxy. Plain HTTP is always allowed from the gateway's own "
      "machine, and with node.insecure."},
     [](auto& x) -> auto& { return x.http.plain; }));
+  xs.push_back(yes_or_no(
+    {"http.anonymous",
+     "Whether users of the gateway's own machine need no token while the "
+     "cluster has none."},
+    [](auto& x) -> auto& { return x.http.anonymous; }));
   xs.push_back(make(
     {"http.redirect",
      "Address at which a gateway redirects plain HTTP to HTTPS at the port of "
@@ -322,6 +327,18 @@ void add_raft(std::vector<option>& xs) {
     {1, 1'000'000}, [](auto& x) -> auto& { return x.raft.trailing_entries; }));
 }
 
+result<> assign_managers(node_config& x, std::string_view text) {
+  x.cluster.has_saved_managers = text == "auto";
+  x.cluster.managers.clear();
+  if (x.cluster.has_saved_managers)
+    return ok();
+  auto list = parse_managers(text);
+  if (!list)
+    return list.error();
+  x.cluster.managers = std::move(list.value());
+  return ok();
+}
+
 void add_cluster(std::vector<option>& xs) {
   xs.push_back(make(
     {"cluster.name", "Name of the cluster, the same on all its nodes. Nodes of "
@@ -329,13 +346,16 @@ void add_cluster(std::vector<option>& xs) {
     "NAME", "1 to 64 characters of A-Z a-z 0-9 . _ -",
     [](auto& x) -> auto& { return x.cluster.name; }, parse_name,
     [](const std::string& x) { return x; }));
-  xs.push_back(make(
-    {"cluster.managers",
+  xs.push_back(
+    {"cluster.managers", "LIST|auto",
      "The managers that create the cluster together, including this one, as "
      "NAME=HOST:PORT separated by commas. Use the same list on each manager. "
-     "By default, this is the only manager."},
-    "LIST", "", [](auto& x) -> auto& { return x.cluster.managers; },
-    parse_managers, show_managers));
+     "By default, this is the only manager. 'coppice init' and 'coppice join' "
+     "set it to auto: the node then keeps the list up to date in tls.dir.",
+     "", false, assign_managers, [](const node_config& x) {
+       return x.cluster.has_saved_managers ? "auto"
+                                           : show_managers(x.cluster.managers);
+     }});
   xs.push_back(count(
     {"cluster.shards",
      "Number of shards for the tasks, each with its own log and leader. Use "

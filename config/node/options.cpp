@@ -7,6 +7,7 @@
 #include "config/node/fleet_config.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/option_table.hpp"
+#include "config/node/saved_managers.hpp"
 #include "config/node/service_sections.hpp"
 #include "config/node/values.hpp"
 #include "runtime/spec/environment.hpp"
@@ -280,7 +281,7 @@ constexpr size_t max_managers = 7;
 result<> check_managers(const node_config& x) {
   auto& xs = x.cluster.managers;
   auto where = x.where("cluster.managers");
-  if (xs.empty())
+  if (xs.empty() || x.cluster.has_saved_managers)
     return ok();
   if (!x.node.roles.manager)
     return refuse_at(
@@ -357,8 +358,8 @@ result<> validate(const node_config& x) {
   return check_durations(x);
 }
 
-result<node_config> load(const std::filesystem::path& file,
-                         const std::vector<setting>& overrides) {
+result<node_config> load_unchecked(const std::filesystem::path& file,
+                                   const std::vector<setting>& overrides) {
   node_config config;
   if (!file.empty()) {
     // Report missing options as missing in the file.
@@ -386,9 +387,18 @@ result<node_config> load(const std::filesystem::path& file,
         !done)
       return done.error();
   }
-  if (auto done = validate(config); !done)
-    return done.error();
   return config;
+}
+
+result<node_config> load(const std::filesystem::path& file,
+                         const std::vector<setting>& overrides) {
+  auto config = load_unchecked(file, overrides);
+  if (!config)
+    return config;
+  auto done = load_saved_managers(config.value());
+  if (done)
+    done = validate(config.value());
+  return done ? std::move(config) : done.error();
 }
 
 } // namespace coppice

@@ -56,6 +56,10 @@ result<node_arguments> parse_node_arguments(const std::vector<std::string>& xs);
 result<node_config> load(const std::filesystem::path& file,
                          const std::vector<setting>& overrides);
 
+/// Like `load`, but checks only the single values, and reads no saved managers.
+result<node_config> load_unchecked(const std::filesystem::path& file,
+                                   const std::vector<setting>& overrides);
+
 /// Returns the values of all options in *x*, by key.
 std::map<std::string, std::string> settings_of(const node_config& x);
 

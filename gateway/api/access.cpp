@@ -59,7 +59,7 @@ std::string_view bearer_of(const http::request& x) {
 bool goes_by_token(const http::request& x, const token_book* known) {
   auto token = bearer_of(x);
   return known
-         && (!known->empty()
+         && (known->is_required()
              || (!token.empty() && !known->name_of(token).empty()));
 }
 
@@ -167,14 +167,16 @@ admit_with(page_rule pages, const http::request& x, const token_book* known,
 
 } // namespace
 
-token_book::token_book(const proto::TokensReply& x)
-  : rows_(x.tokens().begin(), x.tokens().end()) {
+token_book::token_book(const proto::TokensReply& x, bool is_open)
+  : rows_(x.tokens().begin(), x.tokens().end()),
+    is_open_(is_open) {
   // nop
 }
 
-bool token_book::empty() const noexcept {
-  return std::ranges::none_of(rows_,
-                              [](auto& x) { return x.holder().empty(); });
+bool token_book::is_required() const noexcept {
+  return !is_open_ || std::ranges::any_of(rows_, [](auto& x) {
+    return x.holder().empty();
+  });
 }
 
 std::optional<proto::TokenRole> token_book::find(std::string_view token,

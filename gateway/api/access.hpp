@@ -24,11 +24,12 @@ class token_book {
 public:
   token_book() = default;
 
-  explicit token_book(const proto::TokensReply& x);
+  /// @param is_open See `http.anonymous`.
+  explicit token_book(const proto::TokensReply& x, bool is_open = true);
 
-  /// Returns whether there are no tokens but sign-ins. Expired ones count:
-  /// access must not open up because time passes.
-  bool empty() const noexcept;
+  /// Returns whether every request needs a token. Sign-ins do not cause that,
+  /// but expired tokens do: access must not open up because time passes.
+  bool is_required() const noexcept;
 
   /// Returns what the bearer of *token* may do; `nullopt` if it is unknown or
   /// has expired. Takes the same time for any token.
@@ -40,6 +41,7 @@ public:
 
 private:
   std::vector<proto::TokenRow> rows_;
+  bool is_open_ = true;
 };
 
 /// Decides whether a request is served, whatever it asks for.

@@ -109,6 +109,8 @@ std::vector<proto::ManagerRow> known_managers(manager_sources x) {
                               [&](auto& y) { return y.name() == row.name(); });
     if (known == result.end())
       result.push_back(std::move(row));
+    else if (x.is_copy)
+      *known = std::move(row);
     else
       known->set_removed(row.removed());
   }

@@ -32,6 +32,9 @@ struct manager_sources {
 
   /// From the tables of the cluster group.
   std::vector<proto::ManagerRow> stored;
+  /// Whether *configured* is only an earlier copy of *stored*, whose addresses
+  /// then count.
+  bool is_copy = false;
 };
 
 /// Returns all managers: first those of the config file, with the addresses

@@ -79,6 +79,12 @@ void add_roles(const table_view& view, proto::PeopleReply& out) {
       add(row.name(), row.role());
 }
 
+bool has_member_workers(const table_view& view) {
+  return !name_nodes_where(view, [](const auto& x) {
+            return std::ranges::count(x.labels(), runs_members_label) > 0;
+          }).empty();
+}
+
 void add_member_concerns(const table_view& view, proto::CredentialsReply& out) {
   if (!has_members(view))
     return;

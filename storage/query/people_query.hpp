@@ -28,6 +28,9 @@ result<> check_name_is_free(const table_view& view,
 /// Sets `PeopleReply.roles`.
 void add_roles(const table_view& view, proto::PeopleReply& out);
 
+/// Returns whether a healthy worker can run the tasks of members.
+bool has_member_workers(const table_view& view);
+
 /// Adds warnings about nodes that break the isolation of members.
 void add_member_concerns(const table_view& view, proto::CredentialsReply& out);
 
