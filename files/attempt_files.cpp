@@ -271,12 +271,28 @@ store_and_attach(const file_access& how, const attempt_context& at,
   return stored;
 }
 
+std::string path_in_checkpoint(const std::string& entry) {
+  auto prefix = std::string{work_entry} + '/';
+  return entry == work_entry
+           ? ""
+           : entry.substr(entry.starts_with(prefix) ? prefix.size() : 0);
+}
+
+proto::FileEntry small_checkpoint_entry(uint64_t size) {
+  proto::FileEntry out;
+  out.set_path(checkpoint_entry);
+  out.set_mode(0600);
+  out.set_size(size);
+  return out;
+}
+
 result<> complete_spec(const file_access& how, proto::TaskSpec& spec) {
   if (auto& list = spec.split().stored_items(); !list.empty()) {
     auto item = read_item(how, list, piece_number(spec));
     if (!item)
       return item.error();
-    give_item(spec, item.value());
+    if (auto given = give_item(spec, item.value()); !given)
+      return given;
   }
   // Substituting the item may have made a path point outside the folder.
   return check_files(spec.exec());

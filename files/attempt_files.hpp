@@ -29,6 +29,13 @@ inline constexpr auto checkpoint_entry = "checkpoint";
 /// stored under the same name in a checkpoint's tree.
 inline constexpr auto work_entry = "work";
 
+/// Returns the path of an entry of a checkpoint's tree, relative to the folder
+/// in which the command works; empty for that folder itself.
+std::string path_in_checkpoint(const std::string& entry);
+
+/// Describes a checkpoint that is stored in a shard's tables as a file.
+proto::FileEntry small_checkpoint_entry(uint64_t size);
+
 /// The folders, owner and disk of one attempt of a command on this node.
 struct attempt_context {
   attempt_key key;

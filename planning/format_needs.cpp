@@ -11,6 +11,7 @@
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/spec_visitor.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -32,6 +33,12 @@ bool any_schedule(const proto::DefinitionCommand& x, const auto& test) {
 
 bool has_job_options(const proto::Flow& x) {
   return any_of(x.jobs(), &proto::FlowJob::has_options);
+}
+
+bool uses_item_fields(const proto::Flow& x) {
+  return any_of(x.jobs(), [](auto& job) {
+    return !job.split().empty() && !item_fields_in(job).empty();
+  });
 }
 
 bool uses_extended_date_syntax(const proto::DefinitionCommand& x) {
@@ -71,6 +78,9 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {lasting_changes_format, "{{item.NAME}}"},
+   .in_task = [](auto& x) { return count_pieces(x.split()) > 0 && !item_fields_in(x).empty(); },
+   .in_change = [](auto& x) { return any_of(x.put(), uses_item_fields); }},
   {.need = {lasting_changes_format, "--nodes"},
    .in_task = [](auto& x) { return x.exec().nodes() > 0; }},
   {.need = {lasting_changes_format, "hang_timeout for a native service"},

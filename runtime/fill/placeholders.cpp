@@ -4,6 +4,7 @@
 #include "runtime/fill/placeholders.hpp"
 
 #include "runtime/fill/date_form.hpp"
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
@@ -18,7 +19,13 @@ constexpr std::string_view closing_braces = "}}";
 /// Returns whether *x* can be the name in a placeholder. Templates of other
 /// programs, such as `{{.Id}}`, do not match.
 bool is_value_name(std::string_view x) {
+  // The names of columns may have letters of any alphabet.
+  auto is_of_column = [](char c) {
+    return (c & 0x80) != 0 || is_name({&c, 1}, 1);
+  };
   return (is_name(x, x.size()) && is_plain_letter(x.front()))
+         || (x.starts_with(item_field_prefix)
+             && std::ranges::all_of(x, is_of_column))
          || parse_date_form(x);
 }
 

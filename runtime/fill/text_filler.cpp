@@ -3,6 +3,7 @@
 
 #include "runtime/fill/text_filler.hpp"
 
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/request_body.hpp"
 #include "runtime/fill/request_path.hpp"
@@ -16,10 +17,6 @@ namespace coppice {
 
 namespace {
 
-bool is_piece_value(std::string_view name) {
-  return name == "piece" || name == "pieces" || name == "item";
-}
-
 /// For the second pass: turns *x* into literal text unless it is a placeholder
 /// of a piece. The first pass has already encoded `{{brace}}`, and a stored job
 /// may contain a date placeholder as literal text.
@@ -30,9 +27,10 @@ void keep_for_piece(text_part& x) {
 
 } // namespace
 
-text_filler::text_filler(source values, size_t max_bytes)
+text_filler::text_filler(source values, size_t max_bytes, bool has_item_job)
   : source_(std::move(values)),
-    max_bytes_(max_bytes) {
+    max_bytes_(max_bytes),
+    has_item_job_(has_item_job) {
   // nop
 }
 
@@ -99,7 +97,9 @@ result<std::string> text_filler::expand(const text_part& x, destination where,
   auto is_first = which == pass::job;
   if (!x.is_name)
     return std::string{is_first ? x.source : x.text};
-  if (is_first && is_piece_value(x.text))
+  auto is_of_job
+    = has_item_job_ && (x.text == "item.result" || x.text == "item.state");
+  if (is_first && is_piece_value(x.text) && !is_of_job)
     return "{{" + std::string{x.text} + (x.keeps_slashes ? ":path}}" : "}}");
   auto value = known_.find(x.text);
   if (value == known_.end()) {

@@ -33,12 +33,15 @@ public:
   /// one for the job, and one for each piece.
   enum class pass : uint8_t {
     only,
-    /// Leaves `{{piece}}`, `{{pieces}}` and `{{item}}` for the second pass.
+    /// Leaves the placeholders of a piece for the second pass.
     job,
     piece,
   };
 
-  text_filler(source values, size_t max_bytes);
+  /// @param has_item_job The flow has a job named "item", whose result and
+  /// state
+  ///                     take precedence over the fields of an item.
+  text_filler(source values, size_t max_bytes, bool has_item_job = false);
 
   /// Fills in a plain text.
   /// @returns The error of the source, or `invalid_argument`.
@@ -69,6 +72,7 @@ private:
   source source_;
 
   size_t max_bytes_;
+  bool has_item_job_;
 
   size_t spent_bytes_ = 0;
 

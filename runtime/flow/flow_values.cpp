@@ -4,6 +4,7 @@
 #include "runtime/flow/flow_values.hpp"
 
 #include "runtime/fill/date_form.hpp"
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_texts.hpp"
 #include "runtime/text/spelling.hpp"
@@ -28,8 +29,6 @@ namespace {
 /// Values that every run has.
 constexpr std::array<std::string_view, 4> of_run{"date", "time", "run",
                                                  "event"};
-
-constexpr std::array<std::string_view, 3> of_piece{"piece", "pieces", "item"};
 
 bool contains(const auto& xs, std::string_view x) {
   return std::find(xs.begin(), xs.end(), x) != xs.end();
@@ -120,10 +119,11 @@ private:
 
   bool has_value(std::string_view name, bool has_pieces) const {
     if (flow_.parameters().contains(std::string{name}) || contains(of_run, name)
-        || parse_date_form(name) || (has_pieces && contains(of_piece, name)))
+        || parse_date_form(name))
       return true;
-    auto job = find_job(name);
-    return job ? ended_.test(bits_.at(*job)) : name.starts_with("event.");
+    if (auto job = find_job(name))
+      return ended_.test(bits_.at(*job));
+    return name.starts_with("event.") || (has_pieces && is_piece_value(name));
   }
 
   /// Returns the job that *name* is a value of.

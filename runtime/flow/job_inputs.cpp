@@ -3,6 +3,7 @@
 
 #include "runtime/flow/job_inputs.hpp"
 
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/name_rule.hpp"
@@ -23,7 +24,9 @@ using jobs_by_name = std::map<std::string_view, const proto::FlowJob*>;
 bool has_piece_placeholder(const std::string& path) {
   auto out = false;
   std::ignore = fill_in(path, [&](std::string_view name) {
-    out = out || name == "item" || name == "piece" || name == "pieces";
+    out = out
+          || (is_piece_value(name) && !name.ends_with(".result")
+              && !name.ends_with(".state"));
     return std::string_view{};
   });
   return out;

@@ -151,7 +151,7 @@ result<std::optional<proto::TaskSpec>>
 job_maker::make(uint32_t place, const job_end_reader& read, size_t& work,
                 const std::vector<proto::SpecChange>& changes) const {
   values known{*this, read};
-  text_filler with{std::ref(known), max_bytes_};
+  text_filler with{std::ref(known), max_bytes_, places_.contains("item")};
   auto is_run = !job(place).flow().empty();
   auto out = changes.empty() || is_run
                ? make_job(job(place), with)
@@ -174,8 +174,8 @@ result<> job_maker::fill_change(proto::SpecChange& x,
                                 bool has_pieces) const {
   using pass = text_filler::pass;
   values known{*this, read};
-  return text_filler{std::ref(known), max_bytes_}.fill_payload(
-    *x.mutable_values(), has_pieces ? pass::job : pass::only);
+  return text_filler{std::ref(known), max_bytes_, places_.contains("item")}
+    .fill_payload(*x.mutable_values(), has_pieces ? pass::job : pass::only);
 }
 
 result<std::optional<proto::TaskSpec>>

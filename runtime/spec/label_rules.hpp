@@ -68,6 +68,10 @@ inline constexpr std::string_view attempt_timeout_label = "@times=attempts";
 /// Label of the workers that support `--nodes`, and all of the above.
 inline constexpr std::string_view runs_ranks_label = "@runs=ranks";
 
+/// Label of the workers that fill in `{{item.NAME}}` from a stored list, and
+/// support all of the above.
+inline constexpr std::string_view fills_fields_label = "@fills=fields";
+
 /// Label of the workers that other machines cannot reach. A gang runs only on
 /// these, or only on others.
 inline constexpr std::string_view loopback_label = "@network=loopback";

@@ -10,6 +10,7 @@
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/private_env.hpp"
 #include "runtime/spec/private_queue.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
@@ -222,6 +223,9 @@ constexpr option_field only_in_changes[] = {
 } // namespace option_rows
 
 constexpr worker_capability capability_rows[] = {
+  {fills_fields_label,
+   [](auto& x) { return !x.split().stored_items().empty() && !item_fields_in(x).empty(); },
+   "no connected worker supports a table of this size; upgrade the workers"},
   {runs_ranks_label,
    [](auto& x) { return x.exec().nodes() > 0; },
    "no connected worker supports --nodes; upgrade the workers"},

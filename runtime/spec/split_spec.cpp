@@ -4,6 +4,7 @@
 #include "runtime/spec/split_spec.hpp"
 
 #include "runtime/files/file_object.hpp"
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
@@ -23,8 +24,6 @@ namespace coppice {
 namespace {
 
 constexpr auto piece_variable = "COPPICE_PIECE";
-
-constexpr size_t max_item = size_t{16} << 10;
 
 struct allowance {
   double number = 0;
@@ -58,7 +57,7 @@ result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
     longest = std::max(longest, item.size());
   size_t added = 0;
   auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    if (name == "item"
+    if ((name == "item" || name.starts_with(item_field_prefix))
         && (spec.split().count() == 0
             || !spec.split().stored_items().empty())) {
       added += longest;
@@ -75,16 +74,20 @@ result<> check_texts(proto::TaskSpec spec, size_t max_payload) {
       return;
     auto& name = filled.error().message;
     checked = bad_field(
-      field,
-      "has " + in_quotes("{{" + name + "}}")
-        + (name == "item" ? ", but split has no items"
-                          : ", which is not known; use piece, pieces or item")
-        + ". For two literal braces, write {{{{");
+      field, "has " + in_quotes("{{" + name + "}}")
+               + (is_piece_value(name)
+                    ? ", but split has no items"
+                    : ", which is not known; use piece, pieces or item")
+               + ". For two literal braces, write {{{{");
   });
   if (checked && added > max_payload)
     return bad_field("split.items", "would make the task of a piece larger than"
                                     " task.max_payload");
   return checked;
+}
+
+bool is_item_field(const text_part& x) {
+  return x.is_name && x.text.starts_with(item_field_prefix);
 }
 
 /// Makes a request that reaches no service, and carries the reason why not.
@@ -99,11 +102,14 @@ void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
                 const std::string* item) {
   auto piece = std::to_string(number);
   auto pieces = std::to_string(count);
-  auto find = [&](std::string_view name) {
-    return name == "piece"    ? piece
-           : name == "pieces" ? pieces
-           : item             ? *item
-                              : "";
+  std::optional<item_fields> fields;
+  auto find = [&](std::string_view name) -> std::string {
+    if (name == "piece" || name == "pieces")
+      return name == "piece" ? piece : pieces;
+    if (!item || name == "item")
+      return item ? *item : "";
+    auto found = (fields ? *fields : fields.emplace(*item)).find(name);
+    return found ? found.value() : ""; // See `check_item_fields`.
   };
   // Only a request can fail: other texts are plain, and their size is checked.
   text_filler with{find, max_filled_bytes};
@@ -122,6 +128,13 @@ void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
 result<> check_sample_piece(proto::TaskSpec job) {
   if (!job.split().stored_items().empty())
     job.mutable_split()->Clear();
+  if (count_pieces(job.split()) == 0)
+    for_each_text(job, [](const char*, std::string& text) {
+      std::string plain;
+      for (auto& part : cut_at_placeholders(text))
+        plain += is_item_field(part) ? "{{item}}" : part.source;
+      text = plain;
+    });
   // An empty list has no sample. This one fits as a program and as a path.
   if (count_pieces(job.split()) == 0)
     job.mutable_split()->add_items(has_files(job.exec()) ? "item" : "/item");
@@ -188,15 +201,50 @@ uint32_t piece_number(const proto::TaskSpec& x) {
   return out;
 }
 
-void give_item(proto::TaskSpec& x, const std::string& item) {
+std::set<std::string> item_fields_in(proto::TaskSpec x) {
+  std::set<std::string> out;
+  for_each_text(x, [&](const char* field, std::string& text) {
+    auto plain = with_plain_names(field, text);
+    for (auto& part : cut_at_placeholders(plain))
+      if (is_item_field(part))
+        out.emplace(part.text);
+  });
+  return out;
+}
+
+std::set<std::string> item_fields_in(const proto::FlowJob& x) {
+  auto out = item_fields_in(x.task());
+  out.erase("item.result");
+  out.erase("item.state");
+  return out;
+}
+
+result<> check_item_fields(const std::set<std::string>& names,
+                           const proto::Split& x) {
+  for (auto i = 0; i < x.items_size() && !names.empty(); ++i) {
+    const item_fields fields{x.items(i)};
+    for (auto& name : names)
+      if (auto found = fields.find(name); !found)
+        return bad_field("split.items[" + std::to_string(i) + "]",
+                         found.error().message);
+  }
+  return ok();
+}
+
+result<> give_item(proto::TaskSpec& x, const std::string& item) {
+  const item_fields fields{item};
+  for (auto& name : item_fields_in(x))
+    if (auto found = fields.find(name); !found)
+      return error{ec::invalid_argument, "the item " + found.error().message};
   fill_piece(x, piece_number(x), x.split().count(), &item);
   x.clear_split();
+  return ok();
 }
 
 result<> check_items(const proto::Split& x) {
   for (auto i = 0; i < x.items_size(); ++i) {
     auto field = "split.items[" + std::to_string(i) + "]";
-    if (x.items(i).size() > max_item)
+    if (x.items(i).size() > max_item_bytes)
       return bad_field(field, "is longer than 16 KiB; put large data into a"
                               " file and name it");
     if (x.items(i).find('\0') != std::string::npos)
@@ -235,6 +283,8 @@ result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {
   if (auto checked = check_items(split); !checked)
     return checked;
   if (auto checked = check_texts(spec, max_payload); !checked)
+    return checked;
+  if (auto checked = check_item_fields(item_fields_in(spec), split); !checked)
     return checked;
   return check_sample_piece(spec);
 }

@@ -8,12 +8,15 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 
 namespace coppice {
 
 /// Maximum number of pieces of a distributed job.
 inline constexpr uint32_t max_pieces = 10'000'000;
+
+inline constexpr size_t max_item_bytes = size_t{16} << 10;
 
 /// The variable in which a command gets the item of its piece.
 inline constexpr auto item_variable = "COPPICE_ITEM";
@@ -50,7 +53,20 @@ private:
 uint32_t piece_number(const proto::TaskSpec& x);
 
 /// Completes the spec of a piece whose item was stored.
-void give_item(proto::TaskSpec& x, const std::string& item);
+/// @returns `invalid_argument` if the item does not have a field that *x* uses.
+result<> give_item(proto::TaskSpec& x, const std::string& item);
+
+/// Returns the placeholders `item.NAME` in the texts of *x*.
+std::set<std::string> item_fields_in(proto::TaskSpec x);
+
+/// Returns those of a job, without the values of a job that may be named
+/// "item".
+std::set<std::string> item_fields_in(const proto::FlowJob& x);
+
+/// Checks that each item has these fields.
+/// @returns `invalid_argument`, as `check_spec` does.
+result<> check_item_fields(const std::set<std::string>& names,
+                           const proto::Split& x);
 
 /// @returns `invalid_argument`, as `check_spec` does.
 result<> check_items(const proto::Split& x);

@@ -3,6 +3,7 @@
 
 #include "runtime/trigger/definition_review.hpp"
 
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/condition.hpp"
@@ -111,7 +112,8 @@ result<> check_fixed_split(const proto::FlowJob& x) {
   if (x.split().find("{{") != std::string::npos)
     return ok();
   auto split = parse_split(x.split());
-  return split ? check_items(split.value()) : split.error();
+  auto okay = split ? check_items(split.value()) : split.error();
+  return okay ? check_item_fields(item_fields_in(x), split.value()) : okay;
 }
 
 result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
@@ -229,11 +231,10 @@ void warn_of_periods(const proto::Flow& x, warning_list& out) {
 
 warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   auto out = task_warnings(x.task(), [&](std::string_view name) {
-    auto is_of_piece = name == "item" || name == "piece" || name == "pieces";
     return is_run_placeholder(name)
            || flow.parameters().contains(std::string{name})
            || name.ends_with(".result") || name.ends_with(".state")
-           || (is_of_piece && is_split(x));
+           || (is_piece_value(name) && is_split(x));
   });
   warn_of_conditions("when", x.when(), out);
   if (!file_in_split(x).empty())
