@@ -77,6 +77,8 @@ coppice_add_fuzzer(slurm RUNS 1000 SOURCES config/slurm/*.cpp config/node/index_
 coppice_add_fuzzer(spec RUNS 20000 SOURCES runtime/spec/spec_pattern.cpp)
 coppice_add_fuzzer(stranger RUNS 10000
   SOURCES tls/invitation.cpp runtime/access/identity.cpp runtime/os/frame.cpp)
+coppice_add_fuzzer(table RUNS 5000
+  SOURCES runtime/spec/csv_reader.cpp runtime/spec/item_table.cpp runtime/fill/item_fields.cpp)
 coppice_add_fuzzer(visitor RUNS 10000
   SOURCES gateway/forward/visitor_rules.cpp gateway/upstream/websocket_frames.cpp
     gateway/upstream/head_rules.cpp gateway/upstream/route_table.cpp
