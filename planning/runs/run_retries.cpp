@@ -5,6 +5,7 @@
 
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/message_text.hpp"
+#include "runtime/text/spelling.hpp"
 #include "runtime/trigger/run_renewal.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -13,6 +14,7 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <charconv>
 #include <map>
 #include <optional>
 #include <utility>
@@ -44,14 +46,36 @@ error not_a_run(const task_id& id) {
   return {ec::not_found, "task " + to_string(id) + " is not a run of a flow"};
 }
 
-void add_id_to_retry(const task_id& id, proto::RetryCommand& out) {
-  auto& x = *out.add_ids();
+void set_retried_id(const task_id& id, proto::TaskRef& x) {
   x.set_product(id.product);
   x.set_binding(id.binding);
   x.set_sequence(id.sequence);
 }
 
-/// Adds the jobs that a request names.
+/// Returns the piece that *path* names as JOB/PIECE.
+result<task_id> find_named_piece(const table_view& view, const task_id& job,
+                                 const std::string& path) {
+  if (get_format(view) < lasting_changes_format)
+    return error{ec::conflict,
+                 "the cluster cannot rerun single pieces until all "
+                 "managers have been upgraded"};
+  auto slash = path.find('/');
+  auto row = get_task(view, job);
+  uint32_t number = 0;
+  auto* end = path.data() + path.size();
+  auto read = std::from_chars(path.data() + slash + 1, end, number);
+  if (read.ec != std::errc{} || read.ptr != end || (row && row->job().flow()))
+    return error{ec::invalid_argument,
+                 in_quotes(path)
+                   + " is not JOB/PIECE; for a piece in a nested flow, use "
+                     "'coppice retry --fresh' with its whole path"};
+  if (!row || !row->has_job() || number >= row->job().pieces())
+    return error{ec::not_found, "job " + path.substr(0, slash)
+                                  + " has no piece " + std::to_string(number)};
+  return parts_of(job, *row).at(number);
+}
+
+/// Adds the jobs and pieces that a request names.
 result<> add_named_jobs(const table_view& view, const task_id& run,
                         const auto& request, proto::RetryCommand& out) {
   if (request.jobs().empty())
@@ -62,10 +86,20 @@ result<> add_named_jobs(const table_view& view, const task_id& run,
     return not_a_run(run);
   out.set_how(request.how());
   for (auto& job : request.jobs()) {
-    auto place = jobs->find(job);
+    auto names_piece
+      = job.find('/') != std::string::npos && request.how() != proto::LEAVE_OUT;
+    auto place = jobs->find(names_piece ? job.substr(0, job.find('/')) : job);
     if (!place)
       return place.error();
-    out.add_jobs(place.value());
+    if (!names_piece) {
+      out.add_jobs(place.value());
+      continue;
+    }
+    auto piece
+      = find_named_piece(view, parts_of(run, *row).at(place.value()), job);
+    if (!piece)
+      return piece.error();
+    set_retried_id(piece.value(), *out.add_pieces());
   }
   return ok();
 }
@@ -105,7 +139,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
     auto id = parse_task_id(text);
     if (!id)
       return id.error();
-    add_id_to_retry(id.value(), out);
+    set_retried_id(id.value(), *out.add_ids());
     if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
       return okay.error();
   }
@@ -134,7 +168,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
   if (spec.value().ByteSizeLong() > max_payload)
     return refuse("it is larger than task.max_payload allows");
   proto::RetryCommand out;
-  add_id_to_retry(id.value(), out);
+  set_retried_id(id.value(), *out.add_ids());
   out.set_round(row.value().attempt());
   out.set_keeps_progress(x.keep_progress());
   out.set_spec(spec.value().SerializeAsString());

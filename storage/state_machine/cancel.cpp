@@ -127,8 +127,7 @@ void retry_fresh(context ctx, const task_id& id,
   if (auto why = why_not_retried(ctx, id, true))
     return set_error(*out.mutable_error(), why->code, why->message);
   auto row = load_task(ctx, id);
-  drop_checkpoints(ctx, id, *row);
-  store_task(ctx, id, *row);
+  start_over(ctx, id, *row);
   retry(ctx, id, out);
 }
 
@@ -146,7 +145,7 @@ void renew(context ctx, const proto::RetryCommand& command,
   if (!has_ended(row->state()) || row->attempt() != command.round())
     return set_error(*out.mutable_error(), ec::conflict,
                      "task " + to_string(id) + " has been retried already");
-  if (command.jobs_size() > 0)
+  if (command.jobs_size() + command.pieces_size() > 0)
     retry_jobs(ctx, command, out);
   else
     retry(ctx, id, out);
@@ -261,9 +260,12 @@ std::optional<error> why_not_retried(context ctx, const task_id& id,
                 && row->job().failed() > 0;
   if (!has_ended(row->state()) && !failed)
     return error{ec::conflict, name + " has not ended"};
-  if (row->state() == proto::SUCCEEDED)
+  auto may_rerun
+    = is_piece(*row) && get_format(ctx.view) >= lasting_changes_format;
+  if (row->state() == proto::SUCCEEDED && !(may_rerun && is_fresh))
     return error{ec::conflict,
-                 name + " has already succeeded: " + hint_for(*row)};
+                 name + " has already succeeded: "
+                   + (may_rerun ? "--fresh runs it again" : hint_for(*row))};
   if (is_piece(*row) && whole->cancel_requested()
       && whole->state() == proto::LEASED)
     return error{ec::conflict, "its job " + to_string(job_of(id, *row))
@@ -294,7 +296,8 @@ void apply_retry(context ctx, const proto::RetryCommand& command,
     auto& out = *outcome.add_items();
     if (!command.spec().empty() && command.ids_size() == 1)
       renew(ctx, command, out);
-    else if (command.jobs_size() > 0 && command.ids_size() == 1)
+    else if (command.jobs_size() + command.pieces_size() > 0
+             && command.ids_size() == 1)
       retry_jobs(ctx, command, out);
     else if (command.fresh() && get_format(ctx.view) >= resume_format)
       retry_fresh(ctx, to_id(id), out);

@@ -318,6 +318,10 @@ void cancel_run(context ctx, const task_id& id, bool now, proto::Reason why,
 ///          one that must decide on it first.
 uint32_t begin_next_round(context ctx, const task_id& run, bool only);
 
+/// Drops the checkpoints of a task that has ended. If it is a piece that has
+/// succeeded, its job treats it like a cancelled one from then on.
+void start_over(context ctx, const task_id& id, proto::TaskRow& row);
+
 /// Runs jobs of a run again, or leaves them out.
 void retry_jobs(context ctx, const proto::RetryCommand& command,
                 proto::RetryOutcome::Item& out);

@@ -44,6 +44,32 @@ std::optional<std::string> why_not(const std::optional<proto::TaskRow>& row,
   return std::nullopt;
 }
 
+/// Explains why a piece of a job of *run* cannot run again.
+std::optional<error> why_not_rerun(context ctx, const task_id& run,
+                                   const task_id& piece) {
+  auto row = load_task(ctx, piece);
+  auto* job = row && is_piece(*row) ? find_whole(ctx, piece, *row) : nullptr;
+  if (!job || job_of(job_of(piece, *row), *job) != run)
+    return error{ec::conflict,
+                 "task " + to_string(piece) + " has not started yet"};
+  return why_not_retried(ctx, piece, true);
+}
+
+/// Makes a piece run again when its job continues.
+void rerun_piece(context ctx, const task_id& piece) {
+  auto row = load_task(ctx, piece);
+  auto* job = row ? find_whole(ctx, piece, *row) : nullptr;
+  if (!job || !has_ended(row->state())) // It was named twice.
+    return;
+  start_over(ctx, piece, *row);
+  if (job->state() == proto::LEASED) {
+    queue_again(ctx, piece, *row);
+    announce_queue(ctx, piece, *row);
+  } else if (has_ended(job->state()) && job->wish() == proto::NO_WISH) {
+    job->set_wish(proto::GO_ON);
+  }
+}
+
 /// Records that a user has left a job out.
 void leave_out(context ctx, const task_id& run, uint32_t place,
                uint32_t round) {
@@ -63,6 +89,17 @@ void leave_out(context ctx, const task_id& run, uint32_t place,
 }
 
 } // namespace
+
+void start_over(context ctx, const task_id& id, proto::TaskRow& row) {
+  drop_checkpoints(ctx, id, row);
+  // Not by `end_task`: nothing has failed, so no dependant may start.
+  if (row.state() == proto::SUCCEEDED) {
+    change_state(ctx, id, row, proto::CANCELLED);
+    row.set_reason(proto::RETRY_REQUESTED);
+    put_listed(ctx.view, task_list::failed_pieces, id);
+  }
+  store_task(ctx, id, row);
+}
 
 void take_back(context ctx, const task_id& id, proto::TaskRow& row) {
   end_task(ctx, id, row, proto::CANCELLED, proto::RETRY_REQUESTED);
@@ -128,6 +165,11 @@ void retry_jobs(context ctx, const proto::RetryCommand& command,
       return set_error(*out.mutable_error(), ec::conflict,
                        "task " + to_string(jobs.at(place)) + " " + *why);
   }
+  for (auto& piece : command.pieces())
+    if (auto why = why_not_rerun(ctx, run, to_id(piece)))
+      return set_error(*out.mutable_error(), why->code, why->message);
+  for (auto& piece : command.pieces())
+    rerun_piece(ctx, to_id(piece));
   auto only = command.how() == proto::ONLY_THESE;
   if (command.how() != proto::LEAVE_OUT)
     for (auto place : command.jobs()) {

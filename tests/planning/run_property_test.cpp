@@ -290,7 +290,17 @@ private:
     auto one
       = test::machine::ref(all[below(static_cast<uint32_t>(all.size()))]);
     proto::Command x;
-    switch (below(12)) {
+    switch (below(14)) {
+      case 12:
+        *x.mutable_retry()->add_ids() = one;
+        x.mutable_retry()->set_fresh(true);
+        break;
+      case 13:
+        *x.mutable_retry()->add_ids() = run_;
+        *x.mutable_retry()->add_pieces() = one;
+        x.mutable_retry()->set_how(below(2) == 0 ? proto::ONLY_THESE
+                                                 : proto::AND_BEHIND);
+        break;
       case 10:
         return renew();
       case 11:

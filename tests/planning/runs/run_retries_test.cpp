@@ -112,6 +112,41 @@ CAF_TEST(only a distributed job that is unchanged keeps its pieces) {
   CAF_CHECK(first_part(job(id, 0)).sequence() != piece.sequence());
 }
 
+CAF_TEST(a piece that has succeeded runs again with the jobs after it) {
+  auto x = flow();
+  add(x, "a").set_split("2");
+  add(x, "b", {"a"});
+  auto id = start(x);
+  auto first = first_part(job(id, 0));
+  auto second = job(first, 0);
+  auto rerun = [&](const std::string& name) {
+    proto::RetryRequest request;
+    request.add_ids("1.1.1");
+    request.add_jobs(name);
+    std::optional<result<proto::RetryCommand>> planned;
+    aut.read([&](const table_view& view) {
+      planned = plan_retry(view, request);
+      return 0;
+    });
+    auto is_accepted = *planned && apply_retry(planned->value());
+    settle();
+    return is_accepted;
+  };
+  work(second, proto::SUCCEEDED);
+  CAF_CHECK(!rerun("a/0") && !rerun("a/2") && !rerun("a/x") && !rerun("b/0"));
+  CAF_MESSAGE("while its job runs");
+  CAF_CHECK(rerun("a/1"));
+  for (auto& task : {first, second, job(id, 1)})
+    work(task, proto::SUCCEEDED);
+  CAF_CHECK(state(id) == proto::SUCCEEDED);
+  CAF_MESSAGE("after its run has ended");
+  CAF_CHECK(rerun("a/1"));
+  for (auto& task : {second, job(id, 1)})
+    work(task, proto::SUCCEEDED);
+  CAF_CHECK(state(id) == proto::SUCCEEDED);
+  CAF_CHECK(aut.row(first).attempt() == 1 && aut.row(second).attempt() == 3);
+}
+
 CAF_TEST(a nested run goes on with its corrected jobs) {
   auto inner = chain("old");
   inner.set_name("p/inner");
