@@ -10,6 +10,7 @@
 #include "runtime/json/encoding.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/text/task_token.hpp"
 
@@ -44,7 +45,7 @@ void http_bridge_state::on_call(const api_call_ptr& x) {
   if (auto* how = std::get_if<api::question>(&serve))
     answer_question(x, *how);
   else if (auto* stream = std::get_if<api::streaming>(&serve))
-    begin_stream(x, *stream);
+    pin_task(x, *stream);
   else
     x->reply->respond(
       http::problem({ec::not_found, "this path is not served here"}));
@@ -184,6 +185,30 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
   x->reply->watch_server(recall);
 }
 
+void http_bridge_state::pin_task(const api_call_ptr& x,
+                                 const api::streaming& how) {
+  auto& call = x->request.x;
+  auto id = call.path.find("id");
+  if (id == call.path.end() || begins_with_id(id->second)
+      || !check_task_name(id->second))
+    return begin_stream(x, how);
+  proto::Request request;
+  request.mutable_resolve()->add_names(id->second);
+  request.set_by(call.by);
+  request.set_role(call.role);
+  request.set_stale(call.parameter("stale") == "true");
+  ask(std::move(request), caf::infinite, [this, x, how](const proto::Reply& y) {
+    auto& why = y.has_error() ? y.error() : y.resolve().items(0).error();
+    if (why.message().empty()) {
+      x->request.x.path["id"] = y.resolve().items(0).id();
+      return begin_stream(x, how);
+    }
+    auto answer = http::problem(to_error(why));
+    answer.operation = x->request.what->operation;
+    x->reply->respond(std::move(answer));
+  });
+}
+
 void http_bridge_state::begin_stream(const api_call_ptr& x,
                                      const api::streaming& how) {
   auto opened = how.open(x->request.x);
@@ -254,7 +279,7 @@ void http_bridge_state::on_part(uint64_t number, const proto::Reply& reply,
 
 void http_bridge_state::ask(proto::Request x, caf::duration longest,
                             reply_handler f) {
-  if (has_task_paths(x) && check_request(x))
+  if (has_task_names(x) && check_request(x))
     look_up(std::make_shared<named_request>(std::move(x)), std::move(f));
   else
     ask_as_is(std::move(x), longest, std::move(f));

@@ -9,7 +9,7 @@
 #include "gateway/api/routes.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/message.hpp"
-#include "runtime/request/named_request.hpp"
+#include "runtime/names/named_request.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/atom.hpp>
@@ -122,16 +122,20 @@ struct http_bridge_state {
   void begin_stream(const api_call_ptr& x, const api::streaming& how);
 
   /// Asks for the next part of an answer.
+  /// Replaces the name of a task in the URL with its id, so that all parts of
+  /// the stream are about the same task. Then begins the stream.
+  void pin_task(const api_call_ptr& x, const api::streaming& how);
+
   void advance(uint64_t number);
 
   void on_part(uint64_t number, const proto::Reply& x,
                std::chrono::milliseconds least_pause);
 
-  /// Asks the cluster; paths such as RUN/JOB may stand for ids.
+  /// Asks the cluster; names and paths may stand for ids.
   /// @param f Called once, with the answer or why there is none.
   void ask(proto::Request x, caf::duration longest, reply_handler f);
 
-  /// Takes the next step of a request with paths.
+  /// Takes the next step of a request with names.
   void look_up(const std::shared_ptr<named_request>& x, reply_handler f);
 
   void ask_as_is(proto::Request x, caf::duration longest, reply_handler f);

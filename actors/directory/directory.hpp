@@ -14,6 +14,7 @@
 #include "runtime/health/node_troubles.hpp"
 #include "runtime/health/stray_watch.hpp"
 #include "runtime/members/member_rights.hpp"
+#include "runtime/names/name_finder.hpp"
 #include "runtime/request/request_copies.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/task/product_route.hpp"
@@ -271,6 +272,10 @@ struct directory_state {
 
   /// Routes a client's request if its author may use all that it names.
   void admit(proto::Request& x, const reply_handler& f);
+
+  /// Sends the queries of *finder* with the rights of the author of *x*.
+  void resolve_names(const std::shared_ptr<name_finder>& finder,
+                     const proto::Request& x, const reply_handler& f);
 
   /// Makes the owner of a task the author of a request with its token.
   void admit_from_task(proto::Request& x, const reply_handler& f);

@@ -11,6 +11,7 @@
 #include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/members/member_view.hpp"
+#include "runtime/names/name_finder.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/task/attach_rules.hpp"
@@ -31,7 +32,8 @@ constexpr size_t max_trees_per_check = 1'000;
 /// Returns whether it matters who sent a request. Only then is a task token
 /// verified, which costs a query to a worker.
 bool depends_on_author(const proto::Request& x) {
-  return x.has_caller() || x.list().mine() || x.triggers().is_for_change()
+  return x.has_caller() || x.has_resolve() || x.list().mine()
+         || x.triggers().is_for_change()
          || x.flows().files_size() + x.flows().sources_size() > 0
          || (!changes_nothing(x) && !x.has_store_files()
              && !x.has_client_lease() && !x.has_lease_tasks()
@@ -49,6 +51,8 @@ void reply_with_refusal(const directory_state::reply_handler& f,
 void directory_state::admit(proto::Request& x, const reply_handler& f) {
   if (!x.task_token().empty())
     return admit_from_task(x, f);
+  if (x.has_resolve())
+    return resolve_names(std::make_shared<name_finder>(x), x, f);
   if (x.has_service_log())
     read_cluster([&](const table_view& view) {
       auto row = get_service(view, x.service_log().service());
@@ -98,6 +102,22 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
     return remove_own_environment(caller, x, f);
   check_objects(caller, named.value(), f,
                 [this, x, censored]() mutable { route(x, censored); });
+}
+
+void directory_state::resolve_names(const std::shared_ptr<name_finder>& finder,
+                                    const proto::Request& x,
+                                    const reply_handler& f) {
+  if (auto answer = finder->answer())
+    return f(*answer);
+  proto::Request caller;
+  caller.set_by(x.by());
+  caller.set_role(x.role());
+  auto query = finder->next();
+  query.MergeFrom(caller);
+  admit(query, [this, finder, caller, f](proto::Reply& reply) {
+    finder->on_reply(reply);
+    resolve_names(finder, caller, f);
+  });
 }
 
 void directory_state::remove_own_environment(const proto::PersonRow& member,

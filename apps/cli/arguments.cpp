@@ -5,8 +5,8 @@
 
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
+#include "runtime/names/name_finder.hpp"
 #include "runtime/output/output_reader.hpp"
-#include "runtime/request/task_path.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
@@ -159,14 +159,7 @@ result<> expect_words(const arguments& x, size_t least, size_t most,
 }
 
 result<> expect_task_id(const std::string& text) {
-  if (parse_task_id(text.substr(0, text.find('/'))))
-    return check_task_path(text);
-  // Digits and dots alone are a mistyped id.
-  if (text.find_first_not_of("0123456789.") < text.find('/')
-      && (check_output_name(text) || printable(text) == text))
-    return ok();
-  return usage_error(quote(text)
-                     + " is not a task id such as 1.1.42, nor PRODUCT/FLOW");
+  return check_task_name(text);
 }
 
 result<std::vector<std::string>> task_ids(const arguments& x, size_t least) {

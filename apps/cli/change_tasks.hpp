@@ -79,9 +79,12 @@ result<action> prepare_change(const arguments& args, task_change<Item> what) {
   if (!ids)
     return ids.error();
   return with_tasks_to_change(
-    ids.value(), [what, json = args.has("json")](context& ctx, auto& found) {
+    ids.value(),
+    [what, json = args.has("json")](context& ctx, auto& found) {
       return change_tasks(ctx, what, found, json);
-    });
+    },
+    what.request.has_retry() ? proto::ResolveRequest::UNIQUE
+                             : proto::ResolveRequest::UNFINISHED);
 }
 
 /// Declares the options of such a command.

@@ -16,19 +16,25 @@ using task_action
   = std::function<exit_code(context&, const std::vector<std::string>&)>;
 
 /// Returns an action that resolves *paths* to task ids and passes them to *f*.
-/// Accepts ids, paths such as 1.1.42/price/5 or etl/nightly/price, and names of
-/// the user's tasks. Empty strings stay empty. If several tasks have the same
-/// name, the newest is used.
+/// See `name_finder` for what a path may be. Empty strings stay empty. If
+/// several tasks have the same name, the newest is used.
 /// @param stale See `Request.stale`.
 action with_tasks(std::vector<std::string> paths, task_action f,
                   bool stale = false);
 
-/// Like `with_tasks`, but refuses a name that several tasks have.
-action with_tasks_to_change(std::vector<std::string> paths, task_action f);
+using task_choice = proto::ResolveRequest::Choice;
 
-/// Like `with_tasks_to_change` for one task, but prefers unfinished tasks when
-/// it resolves a name.
-action with_running_task(std::string path, task_action f);
+/// Like `with_tasks`, but a name that several tasks have means the only one
+/// that has not ended, unless *choice* says otherwise.
+action with_tasks_to_change(std::vector<std::string> paths, task_action f,
+                            task_choice choice
+                            = proto::ResolveRequest::UNFINISHED);
+
+/// Returns whether *text* resolves to a task. Prints nothing if it does not.
+bool is_task_name(context& ctx, const std::string& text);
+
+/// Replaces the names in the dependencies of a new task with ids.
+exit_code resolve_dependencies(context& ctx, proto::TaskSpec& x);
 
 /// Replaces the name of a user's task at the start of *path* with its id.
 /// Leaves ids, flows and triggers as they are.

@@ -7,6 +7,7 @@
 #include "apps/render/text.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/output/last_run_finder.hpp"
 #include "runtime/task/reason_text.hpp"
 
 #include <algorithm>

@@ -4,6 +4,7 @@
 #include "apps/render/render_outcomes.hpp"
 
 #include "apps/render/text.hpp"
+#include "runtime/output/last_run_finder.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -47,14 +48,6 @@ std::string render_failed(const std::vector<proto::Task>& xs) {
        state_name(x.state()), render_time(x.changed_ms()), cause_or_error(x)});
   return render_table({"ID", "PRODUCT", "WORK", "STATE", "ENDED", "CAUSE"},
                       rows, {"STATE", "PRODUCT"});
-}
-
-std::string render_own_time(const proto::Task& run) {
-  auto at = run.spec().flow().scheduled().seconds();
-  if (at == 0 || std::abs(at - run.submitted_ms() / 1'000) < 60)
-    return {};
-  auto zone = time_zone::find(run.spec().flow().zone());
-  return show_time(zone ? zone.value() : time_zone{}, at);
 }
 
 std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {

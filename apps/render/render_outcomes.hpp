@@ -18,10 +18,6 @@ std::string render_failed(const std::vector<proto::Task>& xs);
 /// Renders the table of `coppice flow history`.
 std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now);
 
-/// Returns a run's scheduled time in its time zone, if that differs from its
-/// submit time by a minute or more, as in a backfill; otherwise empty.
-std::string render_own_time(const proto::Task& run);
-
 /// Appends the cells of the columns LAST, ENDED and TOOK.
 void add_last_run(const proto::LastRun& x, std::vector<std::string>& row);
 

@@ -18,16 +18,6 @@ namespace {
 
 constexpr std::string_view decimal_digits = "0123456789";
 
-/// Task ids whose sequence and product are below these get short job ids.
-constexpr uint64_t short_sequences = 10'000'000;
-constexpr uint32_t short_products = 200;
-
-/// A long job id begins with 1 or 2, which selects one of these pairs of digit
-/// counts for product and binding. The remaining digits, at least ten, are the
-/// sequence.
-constexpr std::array<std::pair<size_t, size_t>, 2> long_widths{
-  {{5, 2}, {10, 10}}};
-
 constexpr size_t max_hosts = 100'000;
 
 std::string zero_padded(const std::string& digits, size_t width) {
@@ -132,35 +122,6 @@ std::optional<uint64_t> parse_number(std::string_view text, uint64_t max) {
 }
 
 // -- ids ----------------------------------------------------------------------
-
-std::string job_number(const task_id& x) {
-  if (x.binding == 1 && x.product < short_products
-      && x.sequence < short_sequences)
-    return std::to_string(x.product * short_sequences + x.sequence);
-  const size_t form = x.product < 100'000 && x.binding < 100 ? 0 : 1;
-  return std::to_string(form + 1)
-         + zero_padded(x.product, long_widths[form].first)
-         + zero_padded(x.binding, long_widths[form].second)
-         + zero_padded(x.sequence, 10);
-}
-
-std::optional<task_id> parse_job_number(std::string_view text) {
-  if (auto x = parse_number(text))
-    return task_id{static_cast<uint32_t>(*x / short_sequences), 1,
-                   *x % short_sequences};
-  if (!text.starts_with('1') && !text.starts_with('2'))
-    return std::nullopt;
-  auto [first, second] = long_widths[text[0] == '1' ? 0 : 1];
-  if (text.size() < 11 + first + second)
-    return std::nullopt;
-  auto product = parse_number(text.substr(1, first));
-  auto binding = parse_number(text.substr(1 + first, second));
-  auto sequence = parse_number(text.substr(1 + first + second), UINT64_MAX);
-  if (!product || !binding || !sequence)
-    return std::nullopt;
-  return task_id{static_cast<uint32_t>(*product),
-                 static_cast<uint32_t>(*binding), *sequence};
-}
 
 std::optional<job_name> parse_job_name(std::string_view text) {
   auto [digits, rest] = cut_digits(text);

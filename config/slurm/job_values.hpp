@@ -4,6 +4,7 @@
 #pragma once
 
 #include "config/slurm/option_parser.hpp"
+#include "runtime/task/job_number.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <cstdint>
@@ -19,12 +20,6 @@ inline constexpr size_t max_array_size = 100'001;
 
 std::optional<uint64_t> parse_number(std::string_view text,
                                      uint64_t max = UINT32_MAX);
-
-/// Returns the Slurm job id of a task. It fits into 31 bits for the first ten
-/// million tasks of the first 199 products.
-std::string job_number(const task_id& x);
-
-std::optional<task_id> parse_job_number(std::string_view text);
 
 /// A job, or some elements of an array: `12`, `12_3` or `12_[1-3]`.
 struct job_name {

@@ -8,8 +8,8 @@
 #include "proto/http.pb.h"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/json/proto_json.hpp"
+#include "runtime/names/name_finder.hpp"
 #include "runtime/request/request_rules.hpp"
-#include "runtime/request/task_path.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/text/duration.hpp"
@@ -64,12 +64,12 @@ result<proto::Request> ask_list(const call& x) {
   auto& list = *request.mutable_list();
   list.set_product(std::string{x.parameter("product").value_or("")});
   if (auto after = x.parameter("after")) {
-    if (auto okay = check_task_path(*after); !okay)
+    if (auto okay = check_task_name(*after); !okay)
       return okay.error();
     list.set_after(std::string{*after});
   }
   if (auto job = x.parameter("of")) {
-    if (auto okay = check_task_path(*job); !okay)
+    if (auto okay = check_task_name(*job); !okay)
       return okay.error();
     list.set_of(std::string{*job});
   }
@@ -128,7 +128,7 @@ result<proto::Request> ask_tasks(const call& x) {
     if (name != "id")
       return error{ec::invalid_argument,
                    "'id' cannot be combined with other parameters"};
-    if (auto okay = check_task_path(value); !okay)
+    if (auto okay = check_task_name(value); !okay)
       return okay.error();
     request.mutable_get()->add_ids(value);
   }
@@ -216,7 +216,7 @@ result<proto::TaskIds> read_ids(const call& x) {
   if (ids.ids().empty())
     return error{ec::invalid_argument, "'ids' is empty"};
   for (auto& id : ids.ids())
-    if (auto okay = check_task_path(id); !okay)
+    if (auto okay = check_task_name(id); !okay)
       return okay.error();
   return ids;
 }
@@ -326,10 +326,16 @@ result<proto::Request> ask_retry(const call& x) {
   if (keeps.value() && !latest.value())
     return error{ec::invalid_argument,
                  "'keepProgress' only works with 'latest'"};
+  auto fresh = flag(x, "fresh");
+  if (!fresh || (fresh.value() && latest.value()))
+    return fresh ? error{ec::invalid_argument,
+                         "'fresh' and 'latest' contradict each other"}
+                 : fresh.error();
   proto::RetryRequest retry;
   retry.add_ids(id.value());
+  retry.set_fresh(fresh.value());
   for (auto& [name, value] : x.query) {
-    if (name == "latest" || name == "keepProgress")
+    if (name == "latest" || name == "keepProgress" || name == "fresh")
       continue;
     auto how = name == "only"   ? proto::ONLY_THESE
                : name == "skip" ? proto::LEAVE_OUT
@@ -433,11 +439,8 @@ void add_task_routes(std::vector<route>& xs) {
     = {{"now"}};
   auto& retry = add("POST", "/v1/tasks/{id}/retry", "retryTask",
                     question{ask_retry, answer_retry});
-  retry.parameters = {{"from", true},
-                      {"only", true},
-                      {"skip", true},
-                      {"latest"},
-                      {"keepProgress"}};
+  retry.parameters = {{"from", true}, {"only", true},   {"skip", true},
+                      {"latest"},     {"keepProgress"}, {"fresh"}};
   retry.body = body_use::optional;
   auto& change = add("POST", "/v1/tasks/{id}/change", "changeTask",
                      question{ask_task_change, answer_task_change});

@@ -51,6 +51,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kRegenerations:
     case kinds::kRemoveEnvironment: // The DIRECTORY checks whose it is.
     case kinds::kRenew:
+    case kinds::kResolve: // Its queries are checked one by one.
     case kinds::kServices:
     case kinds::kShards:
     case kinds::kSignIn:

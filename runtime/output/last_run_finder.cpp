@@ -8,8 +8,10 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
+#include "runtime/trigger/schedule.hpp"
 
 #include <algorithm>
+#include <cstdlib>
 #include <utility>
 
 namespace coppice {
@@ -35,6 +37,14 @@ bool begins_with_id(std::string_view name) {
 
 size_t length_of_flow_name(std::string_view name) {
   return std::min(name.find('/', name.find('/') + 1), name.size());
+}
+
+std::string render_own_time(const proto::Task& run) {
+  auto at = run.spec().flow().scheduled().seconds();
+  if (at == 0 || std::abs(at - run.submitted_ms() / 1'000) < 60)
+    return {};
+  auto zone = time_zone::find(run.spec().flow().zone());
+  return show_time(zone ? zone.value() : time_zone{}, at);
 }
 
 last_run_finder::last_run_finder(std::string name, std::string node)

@@ -17,6 +17,10 @@ bool begins_with_id(std::string_view name);
 /// Returns the length of PRODUCT/NAME at the start of *name*.
 size_t length_of_flow_name(std::string_view name);
 
+/// Returns the time that a run was scheduled for; empty if that is about when
+/// it was submitted.
+std::string render_own_time(const proto::Task& run);
+
 /// Finds the last run of a trigger or flow that has begun, wherever it was
 /// started.
 class last_run_finder {

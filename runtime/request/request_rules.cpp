@@ -30,6 +30,8 @@ int count_tasks(const proto::Request& x) {
       return x.retry().ids_size();
     case proto::Request::kHold:
       return x.hold().ids_size();
+    case proto::Request::kResolve:
+      return x.resolve().names_size();
     default: // One, or none.
       return 1;
   }

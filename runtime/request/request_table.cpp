@@ -105,6 +105,7 @@ constexpr request_rule table[] = {
   {R::kCheckChange,   S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::node},
   {R::kCheckpoint,    S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::op},
   {R::kChunks,        S::here,       A::nobody,             A::nobody,        at_once, E::repeatable, W::node},
+  {R::kResolve,       S::here,       A::nobody,             A::nobody,        at_once, E::none,       W::viewer},
   {R::kShards,        S::here,       A::nobody,             A::nobody,        at_once, E::none,       W::viewer},
   {R::kStop,          S::here,       A::nobody,             A::nobody,        at_once, E::once,       W::admin},
 };

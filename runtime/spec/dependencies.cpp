@@ -9,6 +9,9 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <google/protobuf/io/coded_stream.h>
+#include <google/protobuf/wire_format_lite.h>
+
 namespace coppice {
 
 std::vector<proto::Dependency> dependencies_of(const proto::TaskSpec& x) {
@@ -23,6 +26,23 @@ std::vector<proto::Dependency> dependencies_of(const proto::TaskSpec& x) {
   add(x.after_any(), proto::ALL_ENDED);
   add(x.after_failure(), proto::ANY_FAILED);
   return out;
+}
+
+bool peek_has_dependencies(std::string_view encoded) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  while (auto tag = in.ReadTag()) {
+    auto field = WireFormatLite::GetTagFieldNumber(tag);
+    if (field == proto::TaskSpec::kAfterFieldNumber
+        || field == proto::TaskSpec::kAfterAnyFieldNumber
+        || field == proto::TaskSpec::kAfterFailureFieldNumber)
+      return true;
+    if (!WireFormatLite::SkipField(&in, tag))
+      break;
+  }
+  return false;
 }
 
 bool satisfies(proto::TaskState state, proto::RunIf needs) {

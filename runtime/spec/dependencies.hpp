@@ -21,6 +21,17 @@ inline int count_dependencies(const proto::TaskSpec& x) {
 /// Returns the dependencies of *x*, without their states.
 std::vector<proto::Dependency> dependencies_of(const proto::TaskSpec& x);
 
+/// Calls *f* with each field of *x* that names a dependency.
+void for_each_dependency(proto::TaskSpec& x, const auto& f) {
+  for (auto* ids :
+       {x.mutable_after(), x.mutable_after_any(), x.mutable_after_failure()})
+    for (auto& id : *ids)
+      f(id);
+}
+
+/// Returns whether an encoded spec has dependencies, without decoding it.
+bool peek_has_dependencies(std::string_view encoded);
+
 /// Returns whether a task in *state* satisfies a dependency on it. Part of the
 /// replicated state machine: never change it.
 bool satisfies(proto::TaskState state, proto::RunIf needs);

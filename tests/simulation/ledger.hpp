@@ -81,6 +81,9 @@ struct user_record {
   /// The user has tried to cancel, pause or correct the task.
   bool has_intervened = false;
   bool is_done = false;
+  /// The piece that the user has tried to run again after its job had
+  /// succeeded.
+  std::string rerun_piece{};
 };
 
 struct ledger {

@@ -192,8 +192,9 @@ void check_tasks(const ledger& book, const user_record& user,
     auto successes = std::ranges::count(task.attempts(), proto::SUCCEEDED,
                                         &proto::Attempt::outcome);
     // The retry of a run may repeat its jobs.
-    require(successes <= 1 || (user.spec.has_flow() && user.has_intervened), 1,
-            user.number, task.id() + " has succeeded twice");
+    require(successes <= 1 || task.id() == user.rerun_piece
+              || (user.spec.has_flow() && user.has_intervened),
+            1, user.number, task.id() + " has succeeded twice");
     if (task.has_pieces())
       check_parts(user, task, tasks);
     else if (task.kind() == "exec" && task.state() == proto::SUCCEEDED)

@@ -48,7 +48,8 @@ public:
     }
     if (await_end() != proto::SUCCEEDED && percent(40))
       retry();
-    await_end();
+    if (await_end() == proto::SUCCEEDED && self_.spec.has_split())
+      rerun_piece();
     submit();
   }
 
@@ -156,6 +157,36 @@ private:
     request.mutable_retry()->set_fresh(!self_.spec.has_flow() && percent(30));
     self_.has_intervened = true;
     send(request);
+  }
+
+  /// Finds the first piece by the name of its job, and runs it again.
+  void rerun_piece() {
+    proto::Request request;
+    request.mutable_resolve()->add_names(self_.spec.name() + "/0");
+    auto found = send(request);
+    if (found.has_error() || found.resolve().items(0).has_error())
+      return;
+    self_.rerun_piece = found.resolve().items(0).id();
+    self_.has_intervened = true;
+    auto before = attempts_by_task();
+    request.mutable_retry()->add_ids(self_.rerun_piece);
+    request.mutable_retry()->set_fresh(true);
+    auto reply = send(request);
+    await_end();
+    if (reply.has_error() || reply.retry().items(0).has_error())
+      return;
+    for (auto& [id, attempt] : attempts_by_task())
+      require(id == self_.id || attempt == before[id]
+                || id == self_.rerun_piece,
+              1, self_.number, id + " has run again with another piece");
+    cover("case: rerun piece");
+  }
+
+  std::map<std::string, uint32_t> attempts_by_task() {
+    std::map<std::string, uint32_t> out;
+    for (auto& x : target_.tasks_of(self_))
+      out[x.id()] = x.attempt();
+    return out;
   }
 
   /// Puts the next version into the command, a variable or an input.

@@ -125,7 +125,7 @@ result<action> prepare_exec(const arguments& args) {
   }
   return action{[ids = ids.value(), request](context& ctx) {
     auto code = exec_failed;
-    with_running_task(ids[0], [&](context&, auto& found) {
+    with_tasks_to_change({ids[0]}, [&](context&, auto& found) {
       auto own = request;
       own.set_id(found[0]);
       return code = exec_in_task(ctx, std::move(own));

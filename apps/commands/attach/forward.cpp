@@ -231,7 +231,7 @@ exit_code forward_port(context& ctx, forward_options order) {
                  + "; for a task, name the port");
     return exit_code::usage;
   }
-  return with_running_task(order.target, [&](context&, auto& found) {
+  return with_tasks_to_change({order.target}, [&](context&, auto& found) {
     order.target = found[0];
     return port_forwarder{ctx, order}.run();
   })(ctx);

@@ -28,15 +28,16 @@ result<action> prepare_signal(const arguments& args) {
   proto::AttachRequest request;
   request.mutable_signal()->set_name(args.words[1]);
   request.mutable_signal()->set_to_group(args.has("group"));
-  return with_running_task(args.words[0], [request](context& ctx, auto& found) {
-    auto own = request;
-    own.set_id(found[0]);
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (ctx.expect_format({index_format, "signal"}, code))
-      ctx.ask(session_envelope(std::move(own)), reply, code);
-    return code;
-  });
+  return with_tasks_to_change(
+    {args.words[0]}, [request](context& ctx, auto& found) {
+      auto own = request;
+      own.set_id(found[0]);
+      proto::Reply reply;
+      auto code = exit_code::success;
+      if (ctx.expect_format({index_format, "signal"}, code))
+        ctx.ask(session_envelope(std::move(own)), reply, code);
+      return code;
+    });
 }
 
 } // namespace

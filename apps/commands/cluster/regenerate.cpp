@@ -152,18 +152,27 @@ bool names_task(context& ctx, const std::string& target) {
          && !find_node(look_at_nodes(ctx), target);
 }
 
+exit_code regenerate_named_task(context& ctx, const regenerate_order& x) {
+  return with_tasks_to_change({x.target}, [&](context&, auto& ids) {
+    return regenerate_task(ctx, ids[0], x.reason);
+  })(ctx);
+}
+
 exit_code regenerate(context& ctx, const regenerate_order& x) {
   if (names_task(ctx, x.target))
-    return with_tasks({x.target}, [&](context&, auto& ids) {
-      return regenerate_task(ctx, ids[0], x.reason);
-    })(ctx);
+    return regenerate_named_task(ctx, x);
   proto::Request request;
   request.mutable_regenerate()->set_target(x.target);
   request.mutable_regenerate()->set_reason(x.reason);
   auto before = x.waits ? look_at_nodes(ctx) : proto::NodesReply{};
   proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
+  auto answer = ctx.cluster().ask(std::move(request));
+  // Nodes and services take precedence over the names of tasks.
+  if (answer && static_cast<ec>(answer.value().error().code()) == ec::not_found
+      && is_task_name(ctx, x.target))
+    return regenerate_named_task(ctx, x);
+  if (!ctx.take_reply(std::move(answer), reply, code))
     return code;
   std::set<uint64_t> numbers;
   for (auto& row : reply.regenerate().begun()) {

@@ -3,8 +3,10 @@
 
 #include "apps/commands/task/bulk_submit.hpp"
 
+#include "apps/cli/job_names.hpp"
 #include "apps/render/json.hpp"
 #include "runtime/json/json_cutter.hpp"
+#include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/text_decoder.hpp"
 
@@ -63,9 +65,7 @@ exit_code bulk_submit::run(std::istream& input) {
       if (unanswered_ == 0)
         add(x.line, x.text);
   }
-  send();
-  while (!sent_.empty())
-    receive();
+  flush();
   print_summary();
   if (unanswered_ > 0)
     return exit_code::no_cluster;
@@ -79,8 +79,12 @@ void bulk_submit::add(size_t line, const std::string& text) {
     ctx_.complain(line_range(line, line) + spec.error().message);
     return;
   }
-  if (inputs_.store(ctx_, spec.value(), ".", effective_product(spec.value()))
-      != exit_code::success) {
+  // A name may be that of a task on an earlier line, which must exist first.
+  if (!check_dependencies(spec.value()))
+    flush();
+  if (resolve_dependencies(ctx_, spec.value()) != exit_code::success
+      || inputs_.store(ctx_, spec.value(), ".", effective_product(spec.value()))
+           != exit_code::success) {
     ++refused_;
     return;
   }
@@ -133,6 +137,12 @@ void bulk_submit::receive() {
   } else {
     accept(x, reply.value().submit());
   }
+}
+
+void bulk_submit::flush() {
+  send();
+  while (!sent_.empty())
+    receive();
 }
 
 void bulk_submit::accept(const batch& x, const proto::SubmitReply& reply) {

@@ -75,6 +75,9 @@ private:
   /// Waits for the answer to the oldest batch.
   void receive();
 
+  /// Sends all tasks that have been read, and waits for the answers.
+  void flush();
+
   void accept(const batch& x, const proto::SubmitReply& reply);
 
   /// Reports the refused item *begin*, together with those after it that were

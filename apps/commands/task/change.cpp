@@ -163,12 +163,16 @@ result<action> prepare_option_change(const arguments& args,
   auto ids = task_ids(args, 1);
   if (!ids)
     return ids.error();
+  auto choice = request.retry() ? proto::ResolveRequest::UNIQUE
+                                : proto::ResolveRequest::UNFINISHED;
   return with_tasks_to_change(
-    ids.value(), [request = std::move(request),
-                  json = args.has("json")](context& ctx, auto& found) {
+    ids.value(),
+    [request = std::move(request), json = args.has("json")](context& ctx,
+                                                            auto& found) {
       warn_of_slurm_directives(ctx, request.change().values());
       return change_options(ctx, request, found, json);
-    });
+    },
+    choice);
 }
 
 const command change_command_info{

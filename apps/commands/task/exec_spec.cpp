@@ -234,9 +234,8 @@ result<> set_waits(const arguments& args, proto::TaskSpec& out) {
     for (auto& text : args.texts(option)) {
       std::istringstream in{text + ","};
       for (std::string id; std::getline(in, id, ',');) {
-        if (!parse_task_id(id))
-          return usage_error(as_flag(option) + ": " + quote(id)
-                             + " is not a task id such as 1.1.42");
+        if (auto okay = expect_task_id(id); !okay)
+          return usage_error(as_flag(option) + ": " + okay.error().message);
         ids->Add(std::move(id));
       }
     }

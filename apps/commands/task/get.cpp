@@ -164,9 +164,11 @@ result<action> prepare_removal(const arguments& args) {
   if (auto okay = expect_task_id(args.words[0]); !okay)
     return okay.error();
   return with_tasks_to_change(
-    {args.words[0]}, [json = args.has("json")](context& ctx, auto& ids) {
+    {args.words[0]},
+    [json = args.has("json")](context& ctx, auto& ids) {
       return free_outputs(ctx, ids[0], json);
-    });
+    },
+    proto::ResolveRequest::UNIQUE);
 }
 
 result<action> prepare_files(const arguments& args) {
@@ -197,6 +199,7 @@ result<action> prepare_get(const arguments& args) {
   if (args.has("to"))
     order.value().folder = args.text("to");
   order.value().is_quiet = args.has("quiet");
+  order.value().prints_json = args.has("json");
   return with_tasks({order.value().id},
                     [what = order.value()](context& ctx, auto& ids) {
                       auto named = what;
@@ -228,7 +231,8 @@ void declare_get(boost::program_options::options_description& x) {
   declare_attempt(x);
   x.add_options()("to", text_value("DIR"),
                   "folder to write to (default: the current one)")(
-    "quiet,q", "print only errors");
+    "quiet,q",
+    "print only errors")("json", "print a JSON object for each fetched file");
 }
 
 } // namespace
@@ -246,7 +250,8 @@ exit_code get_outputs(context& ctx, const get_options& what) {
       auto written = write_files(ctx, transfer.access(), what, x);
       all.set_files(all.files() + measure(x.files).files());
       all.set_bytes(all.bytes() + measure(x.files).bytes());
-      return written;
+      return written && what.prints_json ? print_files(ctx, true, x.files)
+                                         : written;
     };
     auto found = choose_files(ctx, transfer.access(), what, [&](manifest xs) {
       file_choice some{std::move(xs)};

@@ -32,6 +32,7 @@ struct get_options {
   /// Reads the checkpoint instead of the outputs: the one saved by *attempt*,
   /// if that is set.
   bool is_checkpoint = false;
+  bool prints_json = false;
 };
 
 /// Fetches the outputs of a task, and prints any errors.

@@ -32,15 +32,16 @@ auto& items_retried(const proto::Reply& x) {
 
 void declare_retry(po::options_description& x) {
   declare_change(x);
-  x.add_options()(
-    "from", text_value("JOB[,...]"),
-    "for a run of a flow: rerun these jobs, and all that depend on them")(
+  x.add_options()("from", text_value("JOB[,...]"),
+                  "for a run of a flow: rerun these jobs, or pieces as "
+                  "JOB/PIECE, and all jobs that depend on them")(
     "only", text_value("JOB[,...]"),
     "for a run of a flow: rerun only these jobs")(
     "latest", "for a run of a flow: use the flow's current definition")(
     "keep-progress", "with --latest: jobs that have changed keep their "
                      "checkpoints and finished pieces")(
-    "fresh", "drop the task's checkpoints, so that it starts from scratch");
+    "fresh", "drop the task's checkpoints, so that it starts from scratch; "
+             "also reruns a piece that has succeeded");
   declare_changeable(x);
 }
 
@@ -153,9 +154,11 @@ result<action> prepare_retry(const arguments& given) {
   if (!ids)
     return ids.error();
   return with_tasks_to_change(
-    ids.value(), [what, args](context& ctx, auto& found) {
+    ids.value(),
+    [what, args](context& ctx, auto& found) {
       return retry_with_latest(ctx, what, found, args);
-    });
+    },
+    proto::ResolveRequest::UNIQUE);
 }
 
 } // namespace
@@ -176,6 +179,7 @@ const command retry_command_info{
     "Example: coppice retry 1.1.42\n"
     "         coppice retry 1.1.42 --ram 16G\n"
     "         coppice retry --from post 1.1.5000\n"
+    "         coppice retry --fresh 1.1.43/7\n"
     "         coppice retry --latest 1.1.5000\n",
   .declare = declare_retry,
   .prepare = prepare_retry,

@@ -3,7 +3,7 @@
 
 #include "runtime/request/task_path.hpp"
 
-#include "runtime/request/named_request.hpp"
+#include "runtime/names/named_request.hpp"
 #include "tests/runtime/output/scripted_cluster.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -43,8 +43,10 @@ struct fixture : test::scripted_cluster {
   }
 
   proto::Reply ask(const proto::Request& x) {
-    CAF_REQUIRE(has_task_paths(x));
+    CAF_REQUIRE(has_task_names(x));
     named_request request{x};
+    // Like an older manager, the cluster does not resolve names.
+    request.on_reply(refusal(ec::protocol_violation, "unknown request"));
     for (;;)
       if (auto reply = request.on_reply(answer(request.next())))
         return *reply;
@@ -104,7 +106,7 @@ CAF_TEST(a request refuses each path by itself if it has items) {
   x.mutable_list()->set_after("1.1.1/nothing");
   CAF_CHECK(ask(x).error().code() == static_cast<uint32_t>(ec::not_found));
   x.mutable_explain()->set_id("1.1.1");
-  CAF_CHECK(!has_task_paths(x));
+  CAF_CHECK(!has_task_names(x));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
