@@ -10,6 +10,7 @@
 #include <boost/algorithm/string/predicate.hpp>
 
 #include <algorithm>
+#include <array>
 #include <string>
 
 namespace coppice::api {
@@ -33,9 +34,11 @@ find_route(const http::router& router, std::string_view method,
     path[2] += '/' + path[3];
     path.erase(path.begin() + 3);
   };
+  constexpr std::array<std::string_view, 4> of_tasks{"tasks", "files",
+                                                     "checkpoints", "folders"};
   if (path.size() < 4 || path[0] != "v1"
-      || (path[1] != "tasks" && path[1] != "files") || path.back().empty()
-      || !parse_task_id(path[2].substr(0, path[2].find('/'))))
+      || std::ranges::count(of_tasks, path[1]) == 0 || path.back().empty()
+      || path[2].empty())
     return router.find(method, path);
   while (path.size() > 4)
     join_id();

@@ -1,8 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The routes for the output files of tasks.
+// The routes for stored files: outputs, inputs and checkpoints.
 
+#include "files/attempt_files.hpp"
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
@@ -30,19 +31,35 @@ constexpr auto download_retry_delay = std::chrono::milliseconds{500};
 constexpr auto removed_outputs_text
   = "outputs were removed with 'coppice files --remove'";
 
-/// Finds a task's output tree, and reads its objects one at a time. Each object
+/// Where the files of a request are.
+struct file_source {
+  std::string task{};
+  /// Set for a checkpoint: the attempt that saved it, or 0.
+  std::optional<uint32_t> checkpoint_of{};
+  /// A tree, or the version of a checkpoint that is not one; empty for the
+  /// task's current files.
+  std::string version{};
+};
+
+/// Finds the tree of a source, and reads its objects one at a time. Each object
 /// is verified before any of it is sent to the client.
 class outputs_stream : public stream {
 public:
-  /// @param source A task, or a tree.
-  explicit outputs_stream(std::string source) {
-    (is_object_id(source, object_kind::tree) ? id_ : task_) = std::move(source);
+  explicit outputs_stream(file_source source) : source_(std::move(source)) {
+    if (is_object_id(source_.version, object_kind::tree))
+      id_ = source_.version;
   }
 
   proto::Request next() final {
     proto::Request out;
+    if (id_.empty() && source_.checkpoint_of) {
+      out.mutable_checkpoint()->set_id(source_.task);
+      out.mutable_checkpoint()->set_attempt(*source_.checkpoint_of);
+      out.mutable_checkpoint()->set_chunk(small_chunks_);
+      return out;
+    }
     if (id_.empty()) {
-      out.mutable_outputs()->set_id(task_);
+      out.mutable_outputs()->set_id(source_.task);
       out.mutable_outputs()->set_after(first_part());
       return out;
     }
@@ -57,6 +74,8 @@ public:
       return on_refusal(
         {static_cast<ec>(x.error().code()), x.error().message()});
     failures_ = 0;
+    if (x.has_checkpoint())
+      return on_checkpoint(x.checkpoint());
     if (x.has_outputs())
       warning_ = x.outputs().warning();
     if (x.outputs().is_removed())
@@ -83,6 +102,9 @@ protected:
 
   virtual step on_tree() = 0;
 
+  /// Gets a checkpoint that is stored in the shard's tables, not as a tree.
+  virtual step on_small_checkpoint(std::string data) = 0;
+
   virtual step on_page(proto::FilePage& x) = 0;
 
   virtual step on_chunk(std::string) {
@@ -100,6 +122,12 @@ protected:
     return {http::problem(why), {}, true};
   }
 
+  /// Returns the path under which users know an entry of the tree.
+  std::string shown_path(const std::string& x) const {
+    return source_.checkpoint_of ? path_in_checkpoint(x) : x;
+  }
+
+  file_source source_;
   proto::FileTree tree_;
 
   /// See `FileList`.
@@ -109,6 +137,28 @@ protected:
   bool has_begun_ = false;
 
 private:
+  step on_checkpoint(const proto::CheckpointReply& x) {
+    auto& head = x.head();
+    auto version = head.tree().empty() ? std::to_string(head.attempt()) + '.'
+                                           + std::to_string(head.version())
+                                       : head.tree();
+    if (!source_.version.empty() && source_.version != version)
+      return fail(
+        {ec::conflict,
+         "the task has saved a newer checkpoint meanwhile; try again"});
+    if (x.is_old() && source_.checkpoint_of == 0u)
+      warning_ = "the task has started from scratch since attempt "
+                 + std::to_string(head.attempt()) + " saved this checkpoint";
+    source_.version = version;
+    source_.checkpoint_of = head.attempt();
+    if (!head.tree().empty())
+      return read(head.tree());
+    data_ += x.data();
+    return ++small_chunks_ < head.chunks()
+             ? step{}
+             : on_small_checkpoint(std::move(data_));
+  }
+
   step on_object(std::string data) {
     if (is_object_id(id_, object_kind::chunk))
       return on_chunk(std::move(data));
@@ -126,7 +176,7 @@ private:
     return {std::nullopt, {}, false, download_retry_delay};
   }
 
-  std::string task_;
+  uint32_t small_chunks_ = 0;
 
   /// The object that is being read, and what has arrived of it.
   std::string id_;
@@ -137,8 +187,8 @@ private:
 
 class file_list_stream : public outputs_stream {
 public:
-  file_list_stream(std::string task, uint32_t after)
-    : outputs_stream(std::move(task)),
+  file_list_stream(file_source source, uint32_t after)
+    : outputs_stream(std::move(source)),
       after_(after) {
     // nop
   }
@@ -149,8 +199,7 @@ private:
   }
 
   step on_no_tree(const proto::OutputsReply& x) override {
-    proto::FileList out;
-    out.set_warning(warning_);
+    auto out = empty_list();
     *out.mutable_parts() = x.parts();
     out.set_next(x.next());
     return {json(out), {}, true};
@@ -162,13 +211,28 @@ private:
   }
 
   step on_page(proto::FilePage& x) override {
-    proto::FileList out;
-    out.set_warning(warning_);
-    for (auto& entry : x.entries())
+    auto out = empty_list();
+    for (auto& entry : *x.mutable_entries()) {
+      entry.set_path(shown_path(entry.path()));
       if (!entry.path().empty())
         *out.add_files() = describe_file(entry);
+    }
     out.set_next(after_ + 1 < pages() ? after_ + 1 : 0);
     return {json(out), {}, true};
+  }
+
+  step on_small_checkpoint(std::string data) override {
+    auto out = empty_list();
+    *out.add_files() = describe_file(small_checkpoint_entry(data.size()));
+    return {json(out), {}, true};
+  }
+
+  proto::FileList empty_list() const {
+    proto::FileList out;
+    out.set_warning(warning_);
+    out.set_attempt(source_.checkpoint_of.value_or(0));
+    out.set_version(source_.version);
+    return out;
   }
 
   uint32_t pages() const {
@@ -180,8 +244,8 @@ private:
 
 class file_stream : public outputs_stream {
 public:
-  file_stream(std::string task, std::string path)
-    : outputs_stream(std::move(task)),
+  file_stream(file_source source, std::string path)
+    : outputs_stream(std::move(source)),
       path_(std::move(path)) {
     // nop
   }
@@ -207,19 +271,27 @@ private:
 
   step on_page(proto::FilePage& x) override {
     for (auto& entry : *x.mutable_entries())
-      if (entry.path() == path_)
-        file_ = std::move(entry);
-      else if (file_ && entry.path().empty())
+      if (file_ && entry.path().empty())
         file_->mutable_chunks()->MergeFrom(entry.chunks());
-      else if (entry.path() > path_)
+      else if (file_ || (entry.path() > path_ && !source_.checkpoint_of))
         return begin();
+      else if (shown_path(entry.path()) == path_)
+        file_ = std::move(entry);
     return on_tree();
+  }
+
+  step on_small_checkpoint(std::string data) override {
+    return path_ == checkpoint_entry ? step{head(), std::move(data), true}
+                                     : begin();
   }
 
   step begin() {
     if (!file_ || file_->kind() != proto::FileEntry::FILE)
-      return fail({ec::not_found, "no output is a regular file with the path "
-                                    + in_quotes(path_)});
+      return fail(
+        {ec::not_found,
+         std::string{"no "}
+           + (source_.checkpoint_of ? "entry of the checkpoint" : "output")
+           + " is a regular file with the path " + in_quotes(path_)});
     return file_->chunks().empty() ? step{head(), {}, true}
                                    : read(file_->chunks(0));
   }
@@ -234,17 +306,7 @@ private:
   }
 
   http::response head() const {
-    auto name
-      = encode_for(destination::url, path_.substr(path_.rfind('/') + 1));
-    // Always serve a download: an HTML page would run with the dashboard's
-    // origin.
-    http::response out{200,
-                       "application/octet-stream",
-                       {{"Content-Disposition", "attachment; filename*=UTF-8''"
-                                                  + name.value_or("file")},
-                        {"Cache-Control", "no-store"},
-                        {"X-Content-Type-Options", "nosniff"}},
-                       {}};
+    auto out = download_head(path_);
     if (!warning_.empty())
       out.headers.emplace_back(
         "Coppice-Warning",
@@ -258,26 +320,42 @@ private:
   int chunk_ = 0;
 };
 
-result<stream_ptr> open_file_list(const call& x) {
+result<file_source> outputs_in(const call& x) {
   auto id = task(x);
-  auto after = id ? number(x, "after", 1'000'000'000) : id.error();
+  return id ? result<file_source>{file_source{id.value()}} : id.error();
+}
+
+result<file_source> checkpoint_in(const call& x) {
+  auto id = task(x);
+  auto attempt = id ? number(x, "attempt", 1'000'000'000) : id.error();
+  if (!attempt)
+    return attempt.error();
+  return file_source{id.value(), attempt.value(),
+                     std::string{x.parameter("version").value_or("")}};
+}
+
+template <auto ReadSource>
+result<stream_ptr> open_file_list(const call& x) {
+  auto source = ReadSource(x);
+  auto after = source ? number(x, "after", 1'000'000'000) : source.error();
   if (!after)
     return after.error();
   return stream_ptr{
-    std::make_unique<file_list_stream>(id.value(), after.value())};
+    std::make_unique<file_list_stream>(source.value(), after.value())};
 }
 
-/// @param source A task, or a tree.
-result<stream_ptr> open_file_of(const call& x, const std::string& source) {
-  auto path = tidy_path(x.parameter("path").value_or(""));
-  if (path.empty())
-    return error{ec::invalid_argument, "'path' must name the file"};
-  return stream_ptr{std::make_unique<file_stream>(source, std::move(path))};
+result<stream_ptr> open_file_of(const call& x, file_source source) {
+  auto path = file_path(x);
+  if (!path)
+    return path.error();
+  return stream_ptr{
+    std::make_unique<file_stream>(std::move(source), std::move(path.value()))};
 }
 
-result<stream_ptr> open_output_file(const call& x) {
-  auto id = task(x);
-  return id ? open_file_of(x, id.value()) : id.error();
+template <auto ReadSource>
+result<stream_ptr> open_task_file(const call& x) {
+  auto source = ReadSource(x);
+  return source ? open_file_of(x, source.value()) : source.error();
 }
 
 result<stream_ptr> open_input_file(const call& x) {
@@ -285,7 +363,7 @@ result<stream_ptr> open_input_file(const call& x) {
   if (!is_object_id(tree, object_kind::tree))
     return error{ec::invalid_argument,
                  in_quotes(tree) + " is not a tree from POST /v1/inputs"};
-  return open_file_of(x, tree);
+  return open_file_of(x, {.version = tree});
 }
 
 } // namespace
@@ -296,13 +374,27 @@ void add_file_routes(std::vector<route>& xs) {
                 "listFiles",
                 {{"after"}},
                 body_use::none,
-                streaming{open_file_list}});
+                streaming{open_file_list<outputs_in>}});
   xs.push_back({"GET",
                 "/v1/files/{id}/content",
                 "getFile",
                 {{"path"}},
                 body_use::none,
-                streaming{open_output_file}});
+                streaming{open_task_file<outputs_in>}});
+  xs.push_back({"GET",
+                "/v1/checkpoints/{id}",
+                "listCheckpoint",
+                {{"attempt"}, {"version"}, {"after"}},
+                body_use::none,
+                streaming{open_file_list<checkpoint_in>},
+                proto::OPERATOR});
+  xs.push_back({"GET",
+                "/v1/checkpoints/{id}/content",
+                "getCheckpointFile",
+                {{"path"}, {"attempt"}, {"version"}},
+                body_use::none,
+                streaming{open_task_file<checkpoint_in>},
+                proto::OPERATOR});
   xs.push_back({"GET",
                 "/v1/inputs/{tree}/content",
                 "getInputFile",

@@ -4,8 +4,10 @@
 #include "gateway/api/handlers.hpp"
 
 #include "gateway/http/problem.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/json/encoding.hpp"
 #include "runtime/json/proto_json.hpp"
-#include "runtime/request/task_path.hpp"
+#include "runtime/names/name_finder.hpp"
 
 #include <charconv>
 
@@ -18,6 +20,7 @@ const std::vector<route>& routes() {
     add_task_routes(xs);
     add_input_routes(xs);
     add_file_routes(xs);
+    add_folder_routes(xs);
     add_lease_routes(xs);
     add_node_routes(xs);
     add_product_routes(xs);
@@ -63,9 +66,29 @@ result<bool> flag(const call& x, std::string_view name) {
 
 result<std::string> task(const call& x) {
   auto& text = x.path.at("id");
-  if (auto okay = check_task_path(text); !okay)
+  if (auto okay = check_task_name(text); !okay)
     return okay.error();
   return text;
+}
+
+result<std::string> file_path(const call& x) {
+  auto path = tidy_path(x.parameter("path").value_or(""));
+  if (path.empty())
+    return error{ec::invalid_argument, "'path' must name the file"};
+  return path;
+}
+
+http::response download_head(const std::string& path) {
+  auto name = encode_for(destination::url, path.substr(path.rfind('/') + 1));
+  // Always serve a download: an HTML page would run with the dashboard's
+  // origin.
+  return {200,
+          "application/octet-stream",
+          {{"Content-Disposition",
+            "attachment; filename*=UTF-8''" + name.value_or("file")},
+           {"Cache-Control", "no-store"},
+           {"X-Content-Type-Options", "nosniff"}},
+          {}};
 }
 
 std::string key_in_header(const call& x) {

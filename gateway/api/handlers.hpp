@@ -26,9 +26,15 @@ result<uint32_t> number(const call& x, std::string_view name, uint32_t most);
 /// Returns whether a parameter of the query is `true`; `false` if missing.
 result<bool> flag(const call& x, std::string_view name);
 
-/// Returns the task from the path of the URL: an id, or a path such as RUN/JOB,
+/// Returns the task from the path of the URL: an id, or a name or path,
 /// which HTTP_BRIDGE looks up.
 result<std::string> task(const call& x);
+
+/// Returns the parameter `path`, which must name a file.
+result<std::string> file_path(const call& x);
+
+/// Returns the head of a response that has the contents of a file.
+http::response download_head(const std::string& path);
 
 /// Returns the header Idempotency-Key; empty if it is missing.
 std::string key_in_header(const call& x);
@@ -41,6 +47,7 @@ void add_submit_routes(std::vector<route>& xs);
 void add_task_routes(std::vector<route>& xs);
 void add_input_routes(std::vector<route>& xs);
 void add_file_routes(std::vector<route>& xs);
+void add_folder_routes(std::vector<route>& xs);
 void add_lease_routes(std::vector<route>& xs);
 void add_node_routes(std::vector<route>& xs);
 

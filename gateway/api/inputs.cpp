@@ -10,6 +10,7 @@
 #include "runtime/files/input_files.hpp"
 #include "runtime/files/store_requests.hpp"
 #include "runtime/json/proto_json.hpp"
+#include "runtime/spec/item_table.hpp"
 
 #include <google/protobuf/stubs/strutil.h>
 
@@ -166,6 +167,19 @@ result<stream_ptr> open_chunks(const call& x) {
     store_requests(std::move(chunks), true), charged_product(x))};
 }
 
+http::response answer_table(const call& x) {
+  proto::TableFile file;
+  auto read = from_json(x.body, file);
+  auto table = read ? read_table(file.data(),
+                                 {file.columns().begin(), file.columns().end()})
+                    : read.error();
+  if (table)
+    return json(table.value());
+  return http::problem(
+    {ec::invalid_argument,
+     (read ? "the table " : "not a table in JSON: ") + table.error().message});
+}
+
 } // namespace
 
 void add_input_routes(std::vector<route>& xs) {
@@ -177,6 +191,13 @@ void add_input_routes(std::vector<route>& xs) {
     = {{"check"}, {"product"}};
   add("/v1/inputs/chunks", "storeChunks", {open_chunks}).parameters
     = {{"product"}};
+  xs.push_back({"POST",
+                "/v1/tables",
+                "readTable",
+                {},
+                body_use::required,
+                own_answer{answer_table},
+                proto::OPERATOR});
 }
 
 } // namespace coppice::api

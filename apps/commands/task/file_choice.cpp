@@ -63,9 +63,7 @@ result<file_choice> read_small_checkpoint(const file_access& how,
         "the task has saved a newer checkpoint meanwhile; try again"};
     *out.data += x.data();
   }
-  out.files[0].set_path(checkpoint_entry);
-  out.files[0].set_mode(0600);
-  out.files[0].set_size(out.data->size());
+  out.files[0] = small_checkpoint_entry(out.data->size());
   return out;
 }
 
@@ -77,11 +75,9 @@ result<file_choice> read_checkpoint_tree(const file_access& how,
   if (!all)
     return all.error();
   file_choice out{std::move(all.value().front())};
-  std::erase_if(out.files, [](auto& x) { return x.path() == work_entry; });
-  auto prefix = std::string{work_entry} + '/';
   for (auto& x : out.files)
-    if (x.path().starts_with(prefix))
-      x.mutable_path()->erase(0, prefix.size());
+    x.set_path(path_in_checkpoint(x.path()));
+  std::erase_if(out.files, [](auto& x) { return x.path().empty(); });
   return out;
 }
 
