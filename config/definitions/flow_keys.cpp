@@ -50,6 +50,7 @@ toml_reader::key_readers job_key_readers(toml_reader& in, proto::FlowJob& job) {
                                      [&](auto x) { job.set_run_if(x); })},
     {"when", in.texts([&](auto x) { job.add_when(x); })},
     {"split", split(in, job)},
+    {"table", in.text([&](auto x) { job.set_table(x); })},
     {"split_files",
      [&in, &task](auto& key, auto& x) {
        in.text([&](auto& y) {

@@ -202,6 +202,9 @@ result<> check_job(const proto::FlowJob& x) {
                    x.has_task()
                      ? "it runs a flow and something else; choose one"
                      : "it runs nothing; give it a command, a kind or a flow");
+  if (!x.table().empty())
+    return bad_key(key_of(x, "table"),
+                   "only 'coppice apply' can read the file");
   if (!x.flow().empty() && !x.split().empty())
     return bad_key(key_of(x, "split"), "a flow cannot be split");
   auto is_early

@@ -117,7 +117,7 @@ bool awaits_outputs(const proto::TaskSpec& x) {
 }
 
 bool is_split(const proto::FlowJob& x) {
-  return !x.split().empty()
+  return !x.split().empty() || !x.table().empty()
          || std::ranges::any_of(x.task().exec().files().inputs(),
                                 &proto::FileInput::is_split);
 }

@@ -6,6 +6,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
+#include "proto/client.pb.h"
 #include "runtime/access/token_rules.hpp"
 #include "tls/keys.hpp"
 
@@ -24,7 +25,7 @@ void declare_token(po::options_description& x) {
                   "create: viewer, member, operator or admin")(
     "expires", text_value("TIME"),
     "create: how long it is valid, e.g. 30d (default: until revoked)")(
-    "json", "list: print one JSON object per line");
+    "json", "create, list: print one JSON object per line");
   declare_person(x, "create");
 }
 
@@ -39,8 +40,15 @@ exit_code change(context& ctx, const proto::TokenCommand& x) {
   return code;
 }
 
-exit_code create(context& ctx, proto::TokenRow row,
-                 std::chrono::milliseconds validity) {
+/// What `token create` was asked for.
+struct token_order {
+  proto::TokenRow row;
+  std::chrono::milliseconds validity;
+  bool json = false;
+};
+
+exit_code create(context& ctx, token_order order) {
+  auto& [row, validity, json] = order;
   auto token = render_token(tls::random_bytes(token_secret_bytes));
   row.set_hash(hash_token(token));
   if (validity.count() > 0)
@@ -51,15 +59,19 @@ exit_code create(context& ctx, proto::TokenRow row,
   // Nobody has the secret. The token may exist all the same; it can be revoked.
   if (code != exit_code::success)
     return code;
-  ctx.out << token << "\n";
+  proto::CreatedToken out;
+  out.set_name(row.name());
+  out.set_role(row.role());
+  out.set_expires_ms(row.expires_ms());
+  out.set_token(token);
+  ctx.out << (json ? to_json(out) : token) << "\n";
   ctx.err << "coppice: keep this token safe: it is shown only once\n";
   return code;
 }
 
 /// Stores the person first, so that the token never has more rights than meant.
 exit_code create_for(context& ctx, const proto::PersonCommand& who,
-                     const proto::TokenRow& row,
-                     std::chrono::milliseconds validity) {
+                     const token_order& order) {
   proto::Request request;
   request.mutable_tokens();
   proto::Reply reply;
@@ -67,11 +79,11 @@ exit_code create_for(context& ctx, const proto::PersonCommand& who,
   if (!ctx.ask(std::move(request), reply, code))
     return code;
   // If the name is taken, `create` fails, and the person must stay unchanged.
-  if (std::ranges::count(reply.tokens().tokens(), row.name(),
+  if (std::ranges::count(reply.tokens().tokens(), order.row.name(),
                          &proto::TokenRow::name)
       == 0)
     code = send_person(ctx, who);
-  return code == exit_code::success ? create(ctx, row, validity) : code;
+  return code == exit_code::success ? create(ctx, order) : code;
 }
 
 result<action> prepare_create(const arguments& args) {
@@ -93,15 +105,17 @@ result<action> prepare_create(const arguments& args) {
   x.mutable_created()->set_hash(std::string(token_hash_bytes, '\0'));
   if (auto okay = check_token_change(x); !okay)
     return usage_error(okay.error().message);
-  auto time = validity.value().value_or(std::chrono::milliseconds{0});
+  const token_order order{
+    row, validity.value().value_or(std::chrono::milliseconds{0}),
+    args.has("json")};
   if (row.role() != proto::MEMBER && !has_person_options(args))
-    return action{[row, time](context& ctx) { return create(ctx, row, time); }};
+    return action{[order](context& ctx) { return create(ctx, order); }};
   auto person = read_person(args, row.name());
   if (!person)
     return person.error();
   person.value().set_is_member(row.role() == proto::MEMBER);
-  return action{[row, time, who = person.value()](context& ctx) {
-    return create_for(ctx, who, row, time);
+  return action{[order, who = person.value()](context& ctx) {
+    return create_for(ctx, who, order);
   }};
 }
 
@@ -144,8 +158,8 @@ result<> expect_options(const arguments& args, const std::string& verb) {
     if (args.has(option) && verb != "create")
       return usage_error("--" + std::string{option}
                          + " only works with create");
-  if (args.has("json") && verb != "list")
-    return usage_error("--json only works with list");
+  if (args.has("json") && verb == "revoke")
+    return usage_error("--json only works with create and list");
   return ok();
 }
 

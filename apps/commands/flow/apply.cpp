@@ -3,12 +3,15 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/local_inputs.hpp"
+#include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/definition_changes.hpp"
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/definition_origins.hpp"
+#include "config/definitions/job_tables.hpp"
 #include "config/definitions/toml_limits.hpp"
 #include "config/definitions/user_input.hpp"
+#include "proto/client.pb.h"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -17,6 +20,7 @@
 #include "runtime/trigger/trigger_circles.hpp"
 #include "storage/tables/formats.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
@@ -40,7 +44,8 @@ void declare_apply(po::options_description& x) {
              "earlier, and that are missing from them")(
     "strict", "treat warnings as errors: apply nothing if there is one")(
     "take-over", "also apply unchanged definitions, so that you become their "
-                 "owner and they run with your rights");
+                 "owner and they run with your rights")(
+    "json", "print one JSON object for each definition");
 }
 
 /// The definitions read from all files, and the options of `coppice apply`.
@@ -52,6 +57,7 @@ struct apply_input {
   bool is_diff = false;
   bool prunes = false;
   bool takes_over = false;
+  bool prints_json = false;
   definition_origins origins;
   /// The file that defines each flow, and each trigger or calendar, by name.
   std::map<std::string, std::string> flow_files;
@@ -147,6 +153,8 @@ result<definition_file> read_definitions(const std::string& file) {
                        + " defines services: use 'coppice service apply'");
   if (!parsed)
     return parsed.error();
+  if (auto okay = load_tables(parsed.value(), folder_of_file(file)); !okay)
+    return okay.error();
   for (auto& okay : {parsed.value().check(), check_split_files(parsed.value())})
     if (!okay)
       return okay.error();
@@ -166,6 +174,22 @@ std::string job_count_suffix(const proto::Calendar& x) {
   return ", with " + std::to_string(x.dates_size())
          + (x.dates_size() == 1 ? " day" : " days");
 }
+
+/// What becomes of each definition, as text and as JSON.
+struct apply_summary {
+  void add(const std::string& kind, const std::string& name, const char* change,
+           const std::vector<std::string>& differences = {}) {
+    proto::AppliedDefinition x;
+    x.set_name(name);
+    x.set_kind(boost::algorithm::to_lower_copy(kind));
+    x.set_change(change);
+    x.mutable_differences()->Add(differences.begin(), differences.end());
+    json += to_json(x) + '\n';
+  }
+
+  std::string text;
+  std::string json;
+};
 
 /// Existing definitions with the same names as those in a file.
 struct known_definitions {
@@ -226,20 +250,27 @@ template <class T>
 void take_changes(google::protobuf::RepeatedPtrField<T>& from,
                   const std::map<std::string, T>& known,
                   google::protobuf::RepeatedPtrField<T>& to, bool takes_over,
-                  std::string& summary) {
+                  apply_summary& summary) {
   using google::protobuf::util::MessageDifferencer;
   for (auto& x : from) {
     auto old = known.find(x.name());
     auto is_new = old == known.end();
     auto same = !is_new && MessageDifferencer::Equals(old->second, x);
-    summary += printable(x.name())
-               + (same ? std::string{takes_over ? " is yours" : " is unchanged"}
-                  : is_new ? " is new" + job_count_suffix(x)
-                           : " is changed" + job_count_suffix(x))
-               + "\n";
-    if (!same && !is_new)
-      for (auto& line : describe_changes(old->second, x))
-        summary += "  " + printable(line) + "\n";
+    summary.text
+      += printable(x.name())
+         + (same     ? std::string{takes_over ? " is yours" : " is unchanged"}
+            : is_new ? " is new" + job_count_suffix(x)
+                     : " is changed" + job_count_suffix(x))
+         + "\n";
+    auto differences = same || is_new ? std::vector<std::string>{}
+                                      : describe_changes(old->second, x);
+    for (auto& line : differences)
+      summary.text += "  " + printable(line) + "\n";
+    summary.add(T::descriptor()->name(), x.name(),
+                same     ? "unchanged"
+                : is_new ? "new"
+                         : "changed",
+                differences);
     if (!same || takes_over)
       to.Add(std::move(x));
   }
@@ -286,7 +317,7 @@ uint64_t id_of_file(const std::string& file) {
 /// Names the definitions that have left the files, or adds their removal.
 exit_code add_leftovers(context& ctx, const apply_input& order,
                         proto::DefinitionCommand& change,
-                        std::string& summary) {
+                        apply_summary& summary) {
   auto code = exit_code::success;
   if ((order.prunes
        && !ctx.expect_format({lasting_changes_format, "--prune"}, code))
@@ -300,7 +331,12 @@ exit_code add_leftovers(context& ctx, const apply_input& order,
   auto [removed, notes]
     = order.origins.complete(reply.flows(), order.prunes, change);
   for (auto& line : removed)
-    summary += printable(line) + '\n';
+    summary.text += printable(line) + '\n';
+  for (auto [kind, names] : {std::pair{"flow", &change.remove()},
+                             {"trigger", &change.remove_triggers()},
+                             {"calendar", &change.remove_calendars()}})
+    for (auto& name : *names)
+      summary.add(kind, name, "removed");
   for (auto& line : notes)
     ctx.complain("note: " + line);
   return code;
@@ -347,7 +383,7 @@ exit_code apply_all(context& ctx, apply_input order) {
     ctx.complain(okay.error().message);
     return exit_code::refused;
   }
-  std::string summary;
+  apply_summary summary;
   take_changes(*all.mutable_put(), known.flows, *change.mutable_put(),
                order.takes_over, summary);
   take_changes(*all.mutable_put_triggers(), known.triggers,
@@ -366,7 +402,7 @@ exit_code apply_all(context& ctx, apply_input order) {
     else if (!ctx.take_reply(std::move(answer), reply, code))
       return code;
   }
-  ctx.out << summary;
+  ctx.out << (order.prints_json ? summary.json : summary.text);
   if (order.is_diff)
     ctx.complain("nothing was applied");
   // Only the cluster can warn about conflicts with other definitions. Skip the
@@ -441,6 +477,9 @@ result<action> prepare_apply(const arguments& args) {
   if (order.takes_over && args.has("check"))
     return usage_error(
       "--take-over needs a cluster, so it does not work with --check");
+  order.prints_json = args.has("json");
+  if (order.prints_json && args.has("check"))
+    return usage_error("--json needs a cluster; --diff --json changes nothing");
   order.prunes = args.has("prune");
   if (order.prunes && args.has("check"))
     return usage_error(

@@ -3,6 +3,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/task/watch.hpp"
+#include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/user_input.hpp"
 #include "runtime/event/event_data.hpp"
@@ -19,10 +20,11 @@ void declare_emit(po::options_description& x) {
     "data", text_value("JSON"),
     "details of the event, as a JSON object; - reads standard input")(
     "key", text_value("KEY"),
-    "idempotency key: repeating the event has no further effect");
+    "idempotency key: repeating the event has no further effect")(
+    "json", "print the event's number, and whether a trigger waits for it");
 }
 
-exit_code emit(context& ctx, const proto::EmitRequest& what) {
+exit_code emit(context& ctx, const proto::EmitRequest& what, bool json) {
   proto::Request request;
   auto& x = *request.mutable_emit();
   x = what;
@@ -45,7 +47,11 @@ exit_code emit(context& ctx, const proto::EmitRequest& what) {
     x.set_idempotency_key(make_idempotency_key());
   proto::Reply reply;
   auto code = exit_code::success;
-  if (ctx.ask(std::move(request), reply, code) && !reply.emit().awaited())
+  if (!ctx.ask(std::move(request), reply, code))
+    return code;
+  if (json)
+    ctx.out << to_json(reply.emit()) << '\n';
+  if (!reply.emit().awaited())
     ctx.err << "coppice: no trigger waits for " << printable(what.name())
             << "\n";
   return code;
@@ -60,7 +66,8 @@ result<action> prepare_emit(const arguments& args) {
   x.set_idempotency_key(args.text("key"));
   if (auto okay = check_own_event(x.name()); !okay)
     return usage_error(okay.error().message);
-  return action{[x](context& ctx) { return emit(ctx, x); }};
+  return action{
+    [x, json = args.has("json")](context& ctx) { return emit(ctx, x, json); }};
 }
 
 } // namespace

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/job_names.hpp"
 #include "apps/cli/local_inputs.hpp"
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/follow_run.hpp"
@@ -13,6 +14,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/fill/item_fields.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
@@ -30,6 +32,8 @@ struct run_command_options {
   bool follow = false;
   bool json = false;
   bool quiet = false;
+  /// See `set_table`.
+  std::string note{};
 };
 
 /// Prints the finished task as JSON.
@@ -47,8 +51,7 @@ exit_code print_task(context& ctx, const std::string& id, exit_code outcome) {
 
 void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
   auto is_of_piece = [&](std::string_view name) {
-    return x.has_split()
-           && (name == "item" || name == "piece" || name == "pieces");
+    return x.has_split() && is_piece_value(name);
   };
   for (auto& text : placeholder_warnings(x.exec(), is_of_piece))
     ctx.complain("warning: " + text);
@@ -62,6 +65,8 @@ bool submit_run(context& ctx, run_command_options what,
     what.spec.set_product(ctx.connection().product);
   if (what.spec.idempotency_key().empty())
     what.spec.set_idempotency_key(make_idempotency_key());
+  if (!what.quiet && !what.note.empty())
+    ctx.complain(what.note);
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
   warn_of_slurm_directives(ctx, what.spec);
@@ -76,7 +81,11 @@ bool submit_run(context& ctx, run_command_options what,
   return true;
 }
 
-exit_code send_files(context& ctx, run_command_options& what) {
+/// Completes the spec with the ids of its dependencies and of its input files.
+exit_code complete_run(context& ctx, run_command_options& what) {
+  if (auto code = resolve_dependencies(ctx, what.spec);
+      code != exit_code::success)
+    return code;
   return local_inputs{what.quiet}.store(ctx, what.spec, ".",
                                         effective_product(what.spec));
 }
@@ -98,7 +107,7 @@ exit_code follow_to_end(context& ctx, const run_command_options& what,
 }
 
 exit_code run_followed(context& ctx, run_command_options what) {
-  if (send_files(ctx, what) != exit_code::success)
+  if (complete_run(ctx, what) != exit_code::success)
     return follow_failed;
   std::vector<std::string> sent;
   for (auto& x : what.spec.exec().files().inputs())
@@ -118,7 +127,7 @@ exit_code run_followed(context& ctx, run_command_options what) {
 
 exit_code run(context& ctx, run_command_options what) {
   proto::SubmitReply::Item item;
-  auto code = send_files(ctx, what);
+  auto code = complete_run(ctx, what);
   if (code != exit_code::success || !submit_run(ctx, what, item, code))
     return code;
   if (!what.wait && !what.quiet)
@@ -136,10 +145,12 @@ exit_code run(context& ctx, run_command_options what) {
 
 result<action> prepare_run(const arguments& args) {
   auto spec = exec_spec(args);
-  if (!spec)
-    return spec.error();
-  run_command_options what{spec.value(), args.has("wait"), args.has("follow"),
-                           args.has("json"), args.has("quiet")};
+  auto note = spec ? set_table(args, spec.value()) : spec.error();
+  if (!note)
+    return note.error();
+  run_command_options what{std::move(spec.value()), args.has("wait"),
+                           args.has("follow"),      args.has("json"),
+                           args.has("quiet"),       note.value()};
   if (what.quiet && what.json)
     return usage_error("--quiet and --json contradict each other");
   if (what.follow && what.json)
@@ -167,6 +178,7 @@ Limits:     --timeout TIME        total for all attempts, such as 2h
             --attempts N          tries before the task fails (default 3)
 When:       --after ID            start when this task has succeeded
             --split N|@FILE       run N times, or once for each line
+            --table FILE          run once for each row of a CSV file
 Watching:   -w, --wait            show progress until the task has ended
             -f, --follow          print its output, and exit with its status
 

@@ -10,6 +10,7 @@
 #include "files/tree_writer.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/item_list.hpp"
+#include "runtime/spec/item_table.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/utf8.hpp"
@@ -52,6 +53,8 @@ exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
   file_transfer transfer{ctx, "", effective_product(spec)};
   auto done = check_items(spec.split());
   if (done)
+    done = check_item_fields(item_fields_in(spec), spec.split());
+  if (done)
     done = store_items(transfer.access(), *spec.mutable_split());
   return done ? exit_code::success : transfer.fail(done.error());
 }
@@ -69,6 +72,19 @@ result<> set_range(const std::string& text, proto::Split& out) {
   for (auto x : numbers.value())
     out.add_items(std::to_string(x));
   return ok();
+}
+
+/// Returns a warning if the first items of a list look like a table.
+std::string suggest_table(const proto::Split& x) {
+  constexpr auto enough_lines = 20;
+  std::string text;
+  for (auto i = 0; i < std::min(x.items_size(), enough_lines); ++i)
+    text += x.items(i) + '\n';
+  auto table = read_table(text, {});
+  if (!table || table.value().columns_size() < 2 || text.starts_with('{'))
+    return {};
+  return "warning: --split runs each whole line, a header too; for a file with "
+         "columns, use --table";
 }
 
 proto::Request submit_request(const proto::TaskSpec& spec) {
@@ -93,16 +109,23 @@ void declare_split_options(boost::program_options::options_description& x) {
       "run once for each of N pieces, each number of a range such as 1-100:2, "
       "or each line of a file; "
       "{{piece}} counts from 0, and {{item}} is the number or line");
+  add("table", text_value("FILE"),
+      "run once for each row of a CSV file; {{item.NAME}} is the cell in the "
+      "column NAME, and $COPPICE_ITEM is the row as JSON");
   add("max-failed", text_value("N|N%"),
-      "with --split: how many pieces may fail (default 0)");
-  add("keep-going", "with --split: run all pieces even if too many fail");
+      "with --split or --table: how many pieces may fail (default 0)");
+  add("keep-going",
+      "with --split or --table: run all pieces even if too many fail");
 }
 
 result<> set_split(const arguments& args, proto::TaskSpec& spec) {
-  if (!args.has("split")) {
+  if (args.has("split") && args.has("table"))
+    return usage_error("--split and --table contradict each other");
+  if (!args.has("split") && !args.has("table")) {
     for (const std::string option : {"max-failed", "keep-going"})
       if (args.has(option))
-        return usage_error("--" + option + " only works with --split");
+        return usage_error("--" + option
+                           + " only works with --split or --table");
     return ok();
   }
   auto& split = *spec.mutable_split();
@@ -112,6 +135,8 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
                        + " is not valid UTF-8");
   split.set_max_failed(max_failed);
   split.set_keep_going(args.has("keep-going"));
+  if (args.has("table"))
+    return ok();
   auto what = args.text("split");
   if (!what.starts_with('@') && what.find_first_of("-,", 1) != what.npos)
     return set_range(what, split);
@@ -129,6 +154,22 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
   if (auto okay = read_items(text.value(), split); !okay)
     return usage_error("--split: " + okay.error().message);
   return ok();
+}
+
+result<std::string> set_table(const arguments& args, proto::TaskSpec& spec) {
+  if (!args.has("table"))
+    return args.text("split").starts_with('@') ? suggest_table(spec.split())
+                                               : "";
+  auto file = args.text("table");
+  auto bytes = read_input("--table", file);
+  if (!bytes)
+    return bytes;
+  auto table = read_table_for(spec, bytes.value());
+  if (!table)
+    return usage_error("--table: " + quote(file) + ' ' + table.error().message);
+  auto note = quote(file) + " has " + describe_table(table.value());
+  spec.mutable_split()->mutable_items()->Swap(table.value().mutable_rows());
+  return note;
 }
 
 bool start_with_items(context& ctx, proto::TaskSpec spec,

@@ -22,6 +22,10 @@ void declare_split_options(boost::program_options::options_description& x);
 /// `--split` names.
 result<> set_split(const arguments& args, proto::TaskSpec& spec);
 
+/// Puts the rows of `--table` into a spec that is complete otherwise.
+/// @returns A line for the user about the file of items; may be empty.
+result<std::string> set_table(const arguments& args, proto::TaskSpec& spec);
+
 /// Reads a file. `-` is the standard input, read through its existing
 /// descriptor: it may be a socket or belong to another user, and part of it may
 /// have been read already.

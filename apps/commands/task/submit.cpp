@@ -55,7 +55,13 @@ exit_code submit(context& ctx, const submit_order& what) {
                  + (file ? "it is a folder" : strerror(errno)));
     return exit_code::usage;
   }
-  return submit_all(ctx, file, what);
+  auto first = file.peek();
+  auto outcome = submit_all(ctx, file, what);
+  if (outcome != exit_code::success && (first == '#' || name.ends_with(".sh")))
+    ctx.complain(
+      "'submit' reads JSON; to run a script, use 'coppice run --script " + name
+      + "', or 'coppice slurm sbatch " + name + "'");
+  return outcome;
 }
 
 result<action> prepare_submit(const arguments& args) {

@@ -8,6 +8,7 @@
 #include "apps/cli/task_pages.hpp"
 #include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch_board.hpp"
+#include "apps/render/json.hpp"
 #include "apps/render/live_frame.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/request/request_rules.hpp"
@@ -118,6 +119,11 @@ public:
     ctx_.complain(text);
   }
 
+  /// Prints each task as JSON whenever there is news of it.
+  void print_json() {
+    prints_json_ = true;
+  }
+
   const watch_board& board() const {
     return board_;
   }
@@ -166,7 +172,10 @@ private:
         ctx_.complain(item.error().message());
         return exit_code::refused;
       }
-      view_.news(board_.update(item.task(), now_ms()));
+      auto news = board_.update(item.task(), now_ms());
+      view_.news(news);
+      if (prints_json_ && !news.empty())
+        ctx_.out << to_json(item.task()) << '\n' << std::flush;
     }
     return code;
   }
@@ -175,11 +184,19 @@ private:
   watch_board board_;
   viewer view_;
   bool troubled_ = false;
+  bool prints_json_ = false;
 
   const client::long_wait wait_{ctx_.cluster()};
 };
 
-exit_code watch(context& ctx, std::vector<std::string> ids) {
+exit_code watch_as_json(context& ctx, const std::vector<std::string>& ids) {
+  std::ostream nowhere{nullptr};
+  watcher x{ctx, ids, nowhere, [] { return screen{}; }};
+  x.print_json();
+  return x.run(shortest_pause, nullptr);
+}
+
+exit_code watch(context& ctx, std::vector<std::string> ids, bool json) {
   if (ids.empty()) {
     proto::Reply reply;
     if (auto code = exit_code::success;
@@ -188,18 +205,27 @@ exit_code watch(context& ctx, std::vector<std::string> ids) {
     for (auto& x : reply.list().tasks())
       ids.push_back(x.id());
     if (ids.empty()) {
-      ctx.out << "there are no unfinished tasks\n";
+      (json ? ctx.err : ctx.out) << "there are no unfinished tasks\n";
       return exit_code::success;
     }
   }
-  return watch_tasks(ctx, ids, ctx.out, ctx.out_screen);
+  return json ? watch_as_json(ctx, ids)
+              : watch_tasks(ctx, ids, ctx.out, ctx.out_screen);
+}
+
+void declare_watch(boost::program_options::options_description& x) {
+  x.add_options()("json",
+                  "print a task as one line of JSON whenever it changes");
 }
 
 result<action> prepare_watch(const arguments& args) {
   auto ids = task_ids(args, 0);
   if (!ids)
     return ids.error();
-  return with_tasks(ids.value(), watch);
+  return with_tasks(ids.value(),
+                    [json = args.has("json")](context& ctx, auto& found) {
+                      return watch(ctx, found, json);
+                    });
 }
 
 } // namespace
@@ -257,7 +283,7 @@ const command watch_command_info{
     "cancelled.\n"
     "\n"
     "Example: coppice watch 1.1.42\n",
-  .declare = nullptr,
+  .declare = declare_watch,
   .prepare = prepare_watch,
 };
 
