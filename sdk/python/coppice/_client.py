@@ -4,13 +4,17 @@
 
 from __future__ import annotations
 
+import base64
 import copy
+import json
 import os
+import re
 import uuid
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ._errors import Unavailable
+from ._errors import Refused, Unavailable
 from ._gateways import Gateways, read_urls, target
 from ._options import CommandOptions, TaskOptions, command_spec, kind_spec, words
 from ._profile import profile_for, read_profile, task_profile
@@ -22,11 +26,22 @@ if TYPE_CHECKING:
     from typing_extensions import Unpack
 
 
+def columns_in(spec: Json) -> list[str]:
+    """Returns the columns that the placeholders of a command name."""
+    texts = json.dumps({key: x for key, x in spec.get("exec", {}).items() if key not in ("script", "stdin")},
+                       ensure_ascii=False)
+    names = sorted({x.strip() for x in re.findall(r"\{\{\s*item\.([^{}]*)\}\}", texts.replace("{{{{", ""))})
+    for name in names:
+        if re.search(r"[^-.\w\x80-\U0010ffff]", name):
+            raise ValueError(f"write the column {name!r} with underscores between its words, as in item.sample_id")
+    return names
+
+
 class Client:
     """A client for a cluster's HTTP API. Threads and processes may share it.
 
     *url* is one gateway or several. *url*, *token* and *ca* default to $COPPICE_URL, $COPPICE_TOKEN and $COPPICE_CA,
-    then to what `coppice tls join` has saved, then inside a task to its owner's access, then to this machine. A failed
+    then to what `coppice join` has saved, then inside a task to its owner's access, then to this machine. A failed
     request is retried for *patience*: by default a minute, or 4 s until a gateway has answered. A wait for a
     task then goes on for 15 minutes, unless you set *patience*.
     """
@@ -52,15 +67,30 @@ class Client:
         """Starts a function of a Worker. *argument* is anything that JSON can hold."""
         return self.submit(kind_spec(kind, options) | {"text": JSON_MARK + to_exact_json(argument)})
 
-    def map(self, what: str | Iterable[Word], items: Iterable[object], *, max_failed: int | str = "",
-            keep_going: bool = False, **options: Unpack[CommandOptions]) -> Job:
-        """Starts a piece for each item. *what* is a command with {{item}}, or the name of a Worker's function."""
+    def table(self, path: AnyPath, *columns: str) -> list[dict[str, str]]:
+        """Returns the rows of a CSV file, as `coppice run --table` reads them. It must have these *columns*."""
+        body = {"data": base64.b64encode(Path(path).read_bytes()).decode(), "columns": columns}
+        try:
+            return [json.loads(x) for x in self._gateways.ask(target("tables"), body, needs="rows")["rows"]]
+        except Refused as why:
+            raise Refused(f"{os.fspath(path)}: {why}", why.code) from None
+
+    def map(self, what: str | Iterable[Word], items: Iterable[object] | None = None, *, table: AnyPath | None = None,
+            max_failed: int | str = "", keep_going: bool = False, **options: Unpack[CommandOptions]) -> Job:
+        """Starts a piece for each item, or for each row of the CSV file *table*.
+
+        *what* is a command with {{item}} or {{item.COLUMN}}, or the name of a Worker's function.
+        """
+        if (items is None) == (table is None):
+            raise TypeError("give either items or a table")
         if callable(what):
             raise TypeError("to send a function, use coppice.Executor().map(function, items)")
         if isinstance(items, (str, bytes)):
             raise TypeError("the items are one string; put it into a list")
         spec = kind_spec(what, options) | {"text": JSON_MARK} if isinstance(what, str) else command_spec(what, options)
-        texts = [to_exact_json(x) if isinstance(what, str) else to_text(x) for x in items]
+        if table is not None:
+            items = self.table(table, *columns_in(spec))
+        texts = [to_exact_json(x) if isinstance(what, str) else to_text(x) for x in ([] if items is None else items)]
         spec["split"] = {"items": texts, "maxFailed": str(max_failed)} | ({"keepGoing": True} if keep_going else {})
         if not texts:  # A distributed job needs a piece.
             kept = "product", "name", "idempotencyKey", "after", "afterAny", "afterFailure", "paused"
@@ -87,7 +117,7 @@ class Client:
         return "awaited" in self._once(target("events", event), dict(data or {}), key)
 
     def task(self, id: str) -> Task:
-        """Returns the handle for an id, or a path such as RUN/JOB/PIECE."""
+        """Returns the handle for an id, a name, a Slurm id, or a path such as RUN/JOB/PIECE."""
         return Task(self._gateways, id)
 
     def tasks(self, *, state: str | Iterable[str] = (), product: str | None = None, kind: str | None = None,

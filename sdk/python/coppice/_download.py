@@ -20,9 +20,13 @@ class Output(NamedTuple):
     """One entry of a task's outputs that can be downloaded."""
 
     path: PurePosixPath
-    #: The id of the piece or job that produced the file, and the file's entry in its listing.
-    task: str
+    #: The request for the file's contents, and its entry in a listing.
+    source: str
     entry: Json
+
+
+def is_selected(path: PurePosixPath, pattern: PurePosixPath) -> bool:
+    return len(path.parts) >= len(pattern.parts) and agrees(path, pattern)
 
 
 def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath, notes: list[str],
@@ -35,16 +39,48 @@ def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath, notes: l
             notes.append(f"task {task}: {page['warning']}")
         for entry in page.get("files", []):
             path = prefix / entry["path"]
-            if len(path.parts) >= len(pattern.parts) and agrees(path, pattern):
-                yield Output(path, task, entry)
+            if is_selected(path, pattern):
+                yield Output(path, target("files", task, "content", path=entry["path"]), entry)
         for part in page.get("parts", []):
             if agrees(prefix / part["name"], pattern):
                 yield from find_outputs(gateways, part["id"], pattern, notes, prefix / part["name"])
 
 
+def find_checkpoint(gateways: Gateways, task: str, attempt: int, pattern: PurePosixPath,
+                    notes: list[str]) -> Iterator[Output]:
+    """Yields the files of one checkpoint that match. *attempt* is 0 for the current checkpoint."""
+    page: Json = {"next": 0, "attempt": attempt}
+    while "next" in page:
+        page = gateways.ask(target("checkpoints", task, after=page["next"], attempt=page.get("attempt"),
+                                   version=page.get("version")))
+        notes += [page["warning"]] if "warning" in page else []
+        for entry in page.get("files", []):
+            if is_selected(path := PurePosixPath(entry["path"]), pattern):
+                yield Output(path, target("checkpoints", task, "content", path=entry["path"],
+                                          attempt=page.get("attempt"), version=page["version"]), entry)
+
+
+def find_in_folder(gateways: Gateways, task: str, attempt: int, pattern: PurePosixPath,
+                   notes: list[str]) -> Iterator[Output]:
+    """Yields the files in the working folder of an attempt that match. *attempt* is 0 for the last one."""
+    pages: list[tuple[str, str | None]] = [("", None)]
+    while pages:
+        folder, after = pages.pop()
+        page = gateways.ask(target("folders", task, attempt=attempt, path=folder, after=after))
+        attempt = page["attempt"]
+        notes += [page["warning"]] if "warning" in page else []
+        pages += [(folder, page["nextName"])] if "nextName" in page else []
+        for entry in page.get("files", []):
+            if is_selected(path := PurePosixPath(entry["path"]), pattern):
+                source = target("folders", task, "content", attempt=attempt, path=entry["path"])
+                yield Output(path, source, entry | {"mayChange": True})
+            if entry.get("kind") == "FOLDER" and agrees(path, pattern):
+                pages.append((entry["path"], None))
+
+
 def copy_output(gateways: Gateways, x: Output, sink: IO[bytes]) -> None:
-    gateways.fetch(target("files", x.task, "content", path=x.entry["path"]), sink)
-    if sink.tell() != int(x.entry.get("size", 0)):
+    gateways.fetch(x.source, sink)
+    if sink.tell() != int(x.entry.get("size", 0)) and "mayChange" not in x.entry:
         raise Error(f"the output '{x.path}' has arrived with the wrong size")
 
 

@@ -153,8 +153,7 @@ class Gateways:
     def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "", within: float | None = None,
               check: Callable[[], None] = lambda: None) -> None:
         """Writes the whole body of one response to *sink*. Retries if *check* raises Unavailable."""
-        headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(),
-                   "Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login}
+        headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(), **self.identity()}
         send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
         began, pause = time.monotonic(), 0.01
         errors: dict[str, Unavailable] = {}
@@ -172,9 +171,16 @@ class Gateways:
             if all(isinstance(errors.get(x), Untrusted) for x in self.urls):
                 raise Error(errors[self.urls[turn]].args[0])
             if self.gives_up(time.monotonic() - began, within, len(errors)):
-                raise Unavailable("; ".join(f"{url}: {why}" for url, why in errors.items()))
+                is_local = not self.was_answered and all("//127.0.0.1:" in x for x in self.urls)
+                raise Unavailable("; ".join([*(f"{url}: {why}" for url, why in errors.items()),
+                                             *["'coppice node' starts a node on this machine"] * is_local]))
             time.sleep(random.uniform(pause / 2, pause))
             pause = min(2 * pause, 1)
+
+    def identity(self) -> dict[str, str]:
+        """Returns the headers that tell who asks."""
+        headers = {"Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login}
+        return {name: x for name, x in headers.items() if x}
 
     def gives_up(self, spent: float, within: float | None, tried: int) -> bool:
         """Returns whether to stop retrying after `spent` seconds and `tried` tries."""

@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Connection settings: those that `coppice tls join` has saved, and those in the environment of a task."""
+"""Connection settings: those that `coppice join` or `coppice node` has saved, and those in the environment of a task."""
 
 from __future__ import annotations
 
@@ -26,7 +26,10 @@ class Profile:
 
 def read_profile() -> Profile:
     settings = os.environ.get("XDG_CONFIG_HOME") or os.path.expanduser("~/.config")
-    credential = os.environ.get("COPPICE_CREDENTIAL") or os.path.join(settings, "coppice", "credential.pem")
+    state = os.environ.get("XDG_STATE_HOME", "")
+    folders = settings, state if os.path.isabs(state) else os.path.expanduser("~/.local/state")
+    joined, own = (os.path.join(x, "coppice", "credential.pem") for x in folders)
+    credential = os.environ.get("COPPICE_CREDENTIAL") or (joined if os.path.exists(joined) else own)
     file = f"{credential}.json"
     if not os.path.exists(credential) or not os.path.exists(file):
         return Profile()

@@ -13,10 +13,11 @@ import time
 import warnings
 from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
-from ._download import Output, copy_output, find_outputs, place_output
+from ._download import Output, copy_output, find_checkpoint, find_in_folder, find_outputs, place_output
 from ._errors import Error, Refused, TaskFailed, Unavailable
+from ._follow import follow_lines
 from ._gateways import Gateways, target
 from ._options import CommandOptions, changed_fields
 from ._upload import store_inputs
@@ -57,6 +58,10 @@ class Task:
         """Returns what `coppice task --json` prints."""
         return self._gateways.ask(target("tasks", self.id), needs="id")
 
+    def explain(self) -> Json:
+        """Returns what `coppice explain --json` prints: why the task waits, or what it does."""
+        return self._gateways.ask(target("tasks", self.id, "explain"))
+
     def part(self, name: str | int) -> Task:
         """Returns a job of this run, or a piece of this distributed job."""
         return Task(self._gateways, f"{self.id}/{name}")
@@ -81,24 +86,33 @@ class Task:
         """Corrects the command or options, as `coppice change` does, and returns what that prints with --json."""
         return self._gateways.ask(target("tasks", self.id, "change", now=now), self._changed(argv, options))
 
-    def retry(self, argv: Iterable[Word] | None = None, **options: Unpack[CommandOptions]) -> None:
-        """Runs the task again, or its jobs and pieces that have not succeeded. The arguments are those of `change`."""
+    def retry(self, argv: Iterable[Word] | None = None, *, fresh: bool = False,
+              **options: Unpack[CommandOptions]) -> None:
+        """Runs the task again, or its jobs and pieces that have not succeeded. The arguments are those of `change`.
+
+        *fresh* drops the checkpoints, and also reruns a piece that has succeeded.
+        """
         changed = self._changed(argv, options)
+        if fresh and changed:
+            raise TypeError("fresh cannot be combined with changes; call change() first")
+        before = self.info() if fresh else {}
         if changed and (state := self.info()["state"]) not in ENDED - {"SUCCEEDED"}:
             raise Refused(f"task {self.id} is {state.lower()}, so it cannot be retried; see change()", "conflict")
         try:
-            self._gateways.ask(target("tasks", self.id, "retry"), changed or b"")
+            self._gateways.ask(target("tasks", self.id, "retry", fresh=fresh or None), changed or b"")
         except Refused as why:  # The request may have arrived twice.
+            if fresh and (before["state"] not in ENDED or self.info().get("changedMs") == before.get("changedMs")):
+                raise
             if why.code != "conflict" or self.info()["state"] in ENDED - {"SUCCEEDED"}:
                 raise
 
     def wait(self, timeout: Time | None = None) -> Json:
         """Waits until the task has ended in any way, and returns its `info`. A TimeoutError does not stop the task."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
-        answered_at, has_warned, submitted = time.monotonic(), False, None
+        answered_at, has_warned, submitted, name = time.monotonic(), False, None, self.id
         while True:
             left = max(deadline - time.monotonic(), 0)
-            path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
+            path = target("tasks", name, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
             try:
                 info = self._gateways.ask(path, within=None if timeout is None else left + 2, needs="id")
             except Unavailable as why:
@@ -113,6 +127,7 @@ class Task:
             if submitted not in (None, info.get("submittedMs")) and "parent" not in info:
                 raise Error(f"the managers have another task {self.id}; they may have started without their data")
             answered_at, submitted = time.monotonic(), info.get("submittedMs")
+            name = name if "parent" in info else info["id"]  # Another task may get the same name meanwhile.
             if info["state"] in ENDED:
                 return info
             if time.monotonic() >= deadline:
@@ -138,12 +153,33 @@ class Task:
         self._gateways.fetch(target("tasks", self.id, "logs", attempt=attempt, tail=tail), sink)
         return sink.getvalue().decode(errors="replace")
 
-    def get(self, path: AnyPath = ".", *, to: AnyPath = ".", partial: bool = False) -> list[Path]:
+    def follow(self) -> Iterator[str]:
+        """Yields the lines of the output as they are written, from the current attempt on, until the task has ended."""
+        info = self.info()
+        task, done = Task(self._gateways, info["id"]), max(info.get("attempt", 0) - 1, 0)
+        while info.get("attempt", 0) > done or info["state"] not in ENDED:
+            if info.get("attempt", 0) > done:
+                has_parts = "pieces" in info or "jobs" in info
+                done = info["attempt"] if has_parts else self._next_attempt(info, done)
+                path = target("tasks", task.id, "logs", follow=True, attempt=None if has_parts else done)
+                yield from follow_lines(self._gateways, path)
+                info = task.info()
+            else:
+                info = self._gateways.ask(target("tasks", task.id, wait="500ms"), needs="id")
+
+    def get(self, path: AnyPath = ".", *, to: AnyPath = ".", partial: bool = False,
+            attempt: int | Literal["last"] | None = None, checkpoint: bool = False) -> list[Path]:
         """Waits as `result` does, fetches the outputs that *path* matches, and returns where the files are.
 
         With *partial*, a failed job or run gives the outputs of its parts that have succeeded.
+
+        With *attempt* or *checkpoint*, it does not wait, and fetches what `coppice get` does with those options.
         """
-        placed = [(x, place_output(self._gateways, x, Path(to))) for x in self._outputs(path, partial)]
+        if isinstance(attempt, str) and attempt != "last":
+            raise ValueError(f"{attempt!r} is neither the number of an attempt nor 'last'")
+        found = (self._outputs(path, partial) if attempt is None and not checkpoint
+                 else self._unfinished_files(path, attempt if isinstance(attempt, int) else 0, checkpoint))
+        placed = [(x, place_output(self._gateways, x, Path(to))) for x in found]
         return [place for x, place in placed if x.entry.get("kind") != "FOLDER"]
 
     def read(self, path: AnyPath) -> bytes:
@@ -178,6 +214,23 @@ class Task:
         for note in list(dict.fromkeys(notes))[:10]:
             warnings.warn(note, stacklevel=3)
         return found
+
+    def _unfinished_files(self, path: AnyPath, attempt: int, checkpoint: bool) -> list[Output]:
+        """Lists the files under `path` in a checkpoint, or in the folder of an attempt."""
+        notes: list[str] = []
+        find = find_checkpoint if checkpoint else find_in_folder
+        found = list(find(self._gateways, self.info()["id"], attempt, PurePosixPath(path), notes))
+        if not found:
+            raise FileNotFoundError(f"the {'checkpoint' if checkpoint else 'folder'} of {self.id} has no '{path}'")
+        for note in dict.fromkeys(notes):
+            warnings.warn(note, stacklevel=3)
+        return found
+
+    @staticmethod
+    def _next_attempt(info: Json, after: int) -> int:
+        """Returns the number of the first attempt after *after*. Numbers may be skipped."""
+        numbers: list[int] = [x["number"] for x in info.get("attempts", [])] + [info["attempt"]]
+        return min(x for x in numbers if x > after)
 
     def _success(self, timeout: Time | None) -> Json:
         """Waits for the task, and returns its info. Raises TaskFailed unless it succeeded."""
