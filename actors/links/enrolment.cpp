@@ -36,11 +36,14 @@ result<tls::credential> enrol(const std::vector<host_port>& managers,
   // Use one key for all tries: a manager accepts a repeated join request only
   // with the same key.
   auto secret = tls::make_key();
+  auto as_issued = invitation;
+  as_issued.clear_product();
+  as_issued.clear_directions();
   request.set_public_key(tls::public_pem(secret));
   error last{ec::unreachable, "no manager is known"};
   for (auto end = tls::deadline::clock::now() + patience;;) {
     for (auto& manager : managers) {
-      auto granted = request_grant(manager, invitation, request);
+      auto granted = request_grant(manager, as_issued, request);
       auto own
         = granted
             ? tls::parse_credential(tls::private_pem(secret) + granted.value())

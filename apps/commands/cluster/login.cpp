@@ -6,6 +6,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/client/profile.hpp"
 #include "apps/render/text.hpp"
+#include "config/node/state_folder.hpp"
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/access/trust_concerns.hpp"
@@ -13,6 +14,7 @@
 #include "tls/keys.hpp"
 
 #include <functional>
+#include <thread>
 
 namespace coppice {
 
@@ -77,18 +79,34 @@ public:
     return uses_tls(nodes_.nodes());
   }
 
-  bool print_dashboard_link() {
+  /// Sets *out* to the address of the dashboard, unless no gateway serves one
+  /// to this machine.
+  bool find_dashboard(bool with_token, std::string& out) {
     auto urls = usable_addresses(nodes_.nodes(), &proto::Node::dashboard_url);
+    std::string token;
     if (urls.empty())
+      return true;
+    if (with_token && has_tls() && !sign_in(true, token))
+      return false;
+    out = printable(urls[0]);
+    // Browsers would warn of the certificate of the user's own node.
+    if (out.starts_with("https://127.")
+        && ctx_.connection().credential == own_credential_file())
+      out.replace(0, out.find(':'), "http");
+    // Browsers do not send the part after the #, so no server logs the token.
+    out += token.empty() ? "/" : "/#token=" + token;
+    return true;
+  }
+
+  bool print_dashboard_link() {
+    std::string link;
+    if (!find_dashboard(true, link))
+      return false;
+    if (link.empty())
       return fail("no gateway serves the dashboard to this machine; an admin "
                   "can enable that with http.dashboard",
                   exit_code::refused);
-    std::string token;
-    if (has_tls() && !sign_in(true, token))
-      return false;
-    // Browsers do not send the part after the #, so no server logs the token.
-    ctx_.out << printable(urls[0]) << (token.empty() ? "/" : "/#token=" + token)
-             << "\n";
+    ctx_.out << link << "\n";
     return true;
   }
 
@@ -137,6 +155,22 @@ result<action> prepare_login(const arguments& args) {
 
 } // namespace
 
+std::optional<std::string> sign_in_everywhere(context& ctx, bool with_token) {
+  login_steps steps{ctx};
+  // A node that has just started is not in the list yet.
+  for (auto tries = 200; tries > 0; --tries) {
+    if (!steps.find_nodes())
+      return std::nullopt;
+    if (steps.has_api())
+      break;
+    std::this_thread::sleep_for(std::chrono::milliseconds{50});
+  }
+  std::string link;
+  if (!steps.refresh_profile() || !steps.find_dashboard(with_token, link))
+    return std::nullopt;
+  return link;
+}
+
 exit_code begin_profile(context& ctx, const host_port& manager,
                         const std::string& product) {
   auto how = ctx.connection();
@@ -175,7 +209,7 @@ const command login_command_info{
   .text
   = "The link signs you in with the name and role of your credential. It is\n"
     "valid for 30 days, so do not share it. The command also refreshes what\n"
-    "'coppice tls join' saved: the addresses of managers and gateways, and\n"
+    "'coppice join' saved: the addresses of managers and gateways, and\n"
     "the sign-in token for the Python SDK.\n"
     "\n"
     "Example: coppice login\n",

@@ -135,7 +135,9 @@ const command manager_command_info{
   .brief = "add or remove a manager, or transfer leadership",
   .synopsis = "[options] add NAME=HOST:PORT | remove NAME | transfer NAME",
   .text
-  = "The cluster stays available during the change. The cluster.managers\n"
+  = "'coppice join' adds a manager by itself; 'add' is for hand-written "
+    "files.\n"
+    "The cluster stays available during the change. The cluster.managers\n"
     "setting of a new manager must list that manager and at least one other.\n"
     "The new manager copies the state, and then starts voting. A manager that\n"
     "lost its data rejoins automatically. After 'remove' has finished, stop\n"

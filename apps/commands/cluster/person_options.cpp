@@ -10,14 +10,15 @@ namespace coppice {
 
 void declare_person(boost::program_options::options_description& x,
                     const std::string& verb) {
+  auto prefix = verb.empty() ? verb : verb + ": ";
   x.add_options()("product", texts_value("NAME"),
-                  (verb
-                   + ": a person's default product; repeat the option for each "
+                  (prefix
+                   + "a person's default product; repeat the option for each "
                      "product that a member may use")
                     .c_str())(
     "user", text_value("ACCOUNT"),
-    (verb
-     + ": the Unix account for a person's commands, on workers with "
+    (prefix
+     + "the Unix account for a person's commands, on workers with "
        "worker.run_as_owner; '' for none")
       .c_str());
 }

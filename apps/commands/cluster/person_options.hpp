@@ -10,7 +10,9 @@
 namespace coppice {
 
 /// Declares --product and --user.
-/// @param verb The subcommand that takes these options, for the help text.
+/// @param verb The subcommand that takes these options, for the help text; may
+/// be
+///             empty.
 void declare_person(boost::program_options::options_description& x,
                     const std::string& verb);
 

@@ -3,6 +3,7 @@
 
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/task_pages.hpp"
+#include "apps/commands/cluster/invite.hpp"
 #include "apps/commands/cluster/login.hpp"
 #include "apps/commands/cluster/person_options.hpp"
 #include "apps/commands/cluster/tls_enrolment.hpp"
@@ -56,104 +57,16 @@ result<action> prepare_tls_create(const arguments& args) {
   }};
 }
 
-result<action> prepare_fleet_invite(const arguments& args,
-                                    proto::Request request) {
-  using std::chrono::days;
-  auto life = args.duration("for", std::chrono::seconds{1}, days{3'650});
-  if (!life)
-    return life.error();
-  request.mutable_invite()->set_for_ms(life.value().value_or(days{30}).count());
-  return request_action(request, [](context& ctx, const proto::Reply& reply) {
-    auto made = tls::parse_invitation(reply.invite().word());
-    if (!made)
-      return ctx.complain_of_silence(made.error());
-    ctx.out << reply.invite().word() << std::endl;
-    ctx.complain("this invitation is valid for any number of workers, until "
-                 + tls::format_utc_minute(made.value().expires_ms())
-                 + "; save it in a file, protect that file like an admin's "
-                   "credential, and run: coppice node --join FILE");
-    return exit_code::success;
-  });
-}
-
-result<action> prepare_invite(const arguments& args) {
-  proto::Request request;
-  auto& x = *request.mutable_invite()->mutable_holder();
-  x.set_kind(parse_holder_kind(args.words[1]));
-  x.set_name(args.words[2]);
-  if (args.words.size() > 3) {
-    auto role = parse_role(args.words[3]);
-    if (!role)
-      return usage_error(role.error().message);
-    x.set_role(role.value());
-  } else if (x.kind() == proto::Identity::CLIENT) {
-    x.set_role(proto::VIEWER);
-  }
-  if (auto okay = check_identity(x); !okay)
-    return okay.error();
-  auto whom = describe(x);
-  if (!is_node(x))
-    whom += ", role " + std::string{role_name(x.role())};
-  if (has_person_options(args) && x.kind() != proto::Identity::CLIENT)
-    return usage_error("--product and --user are for clients");
-  if (x.kind() == proto::Identity::FLEET)
-    return prepare_fleet_invite(args, request);
-  if (args.has("for"))
-    return usage_error("--for is for fleets");
-  auto& invite = *request.mutable_invite();
-  for (auto& product : args.texts("product"))
-    if (auto okay = check_product_name(product); !okay)
-      return okay.error();
-    else if (!product.empty())
-      invite.add_products(product);
-  if (args.has("user"))
-    invite.set_account(args.text("user"));
-  auto needs_members_format = x.role() == proto::MEMBER || args.has("user");
-  if (auto okay = read_person(args, x.name()); needs_members_format && !okay)
-    return okay.error();
-  if (x.role() == proto::VIEWER && args.has("user"))
-    return usage_error("a viewer runs no commands, so --user has no effect");
-  // The cluster fills in a member's product, which an admin may change.
-  auto product = invite.products().empty() || x.role() == proto::MEMBER
-                   ? ""
-                   : invite.products(0);
-  auto ask = request_action(
-    request, [whom, product](context& ctx, const proto::Reply& reply) {
-      auto made = tls::parse_invitation(reply.invite().word());
-      if (!made)
-        return ctx.complain_of_silence(made.error());
-      made.value().set_product(product);
-      ctx.out << tls::encode_invitation(made.value()) << std::endl;
-      ctx.complain("for " + whom
-                   + "; valid for one use within an hour: coppice tls join "
-                   + reply.invite().address() + " WORD");
-      return exit_code::success;
-    });
-  return action{[ask, needs_members_format](context& ctx) {
-    auto code = exit_code::success;
-    return !needs_members_format
-               || ctx.expect_format({members_format, "members and --user"},
-                                    code)
-             ? ask(ctx)
-             : code;
-  }};
-}
-
 result<action> prepare_join(const arguments& args) {
   auto manager = parse_host_port(args.words[1]);
   if (!manager)
     return manager.error();
-  auto invitation = tls::parse_invitation(args.words[2]);
+  auto invitation = read_single_invitation(args.words[2]);
   if (!invitation)
     return invitation.error();
-  if (invitation.value().holder().kind() == proto::Identity::FLEET)
-    return usage_error("that is the invitation of a fleet; save it in a file, "
-                       "and run 'coppice node --join FILE'");
   return action{[at = manager.value(), x = invitation.value(),
                  config = args.text("config")](context& ctx) {
-    auto as_issued = x;
-    as_issued.clear_product();
-    auto code = join_cluster(ctx, at, as_issued, config);
+    auto code = join_cluster(ctx, at, x, config);
     return code != exit_code::success || is_node(x.holder())
              ? code
              : begin_profile(ctx, at, x.product());
@@ -295,7 +208,7 @@ struct tls_verb {
 constexpr std::array<tls_verb, 8> tls_verbs{{
   {"create", "", 0, 0, "config", prepare_tls_create},
   {"invite", "manager, worker, fleet or client, and its name", 2, 3, "product",
-   prepare_invite},
+   prepare_tls_invite},
   {"join", "a manager's HOST:PORT and the invitation", 2, 2, "config",
    prepare_join},
   {"list", "", 0, 0, "json", prepare_tls_list},
@@ -336,7 +249,11 @@ const command tls_command_info{
   .brief = "set up TLS, and control who may connect",
   .synopsis = "[options] ACTION [ARGUMENTS]",
   .text
-  = "Actions:\n"
+  = "'coppice init', 'invite' and 'join' build on the first actions, which "
+    "are\n"
+    "for config files that you write yourself.\n"
+    "\n"
+    "Actions:\n"
     "  create                      on the first manager: make the cluster's "
     "CA\n"
     "  invite manager|worker NAME  print an invitation for a node\n"

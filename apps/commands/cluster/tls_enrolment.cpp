@@ -146,9 +146,21 @@ exit_code join_cluster(context& ctx, const host_port& manager,
                    ctx.connection().patience);
   if (own)
     return save_credential(ctx, file, own.value());
-  ctx.complain(own.error().message);
-  return own.error().code == ec::invalid_argument ? exit_code::refused
-                                                  : exit_code::no_cluster;
+  return report_refused_join(ctx, own.error());
+}
+
+result<proto::Invitation> read_single_invitation(const std::string& word) {
+  auto x = tls::parse_invitation(word);
+  if (x && x.value().holder().kind() == proto::Identity::FLEET)
+    return usage_error("that is the invitation of a fleet; save it in a file, "
+                       "and run 'coppice node --join FILE'");
+  return x;
+}
+
+exit_code report_refused_join(context& ctx, const error& why) {
+  ctx.complain(why.message);
+  return why.code == ec::invalid_argument ? exit_code::refused
+                                          : exit_code::no_cluster;
 }
 
 } // namespace coppice
