@@ -119,10 +119,11 @@ void context::note_age(const proto::Reply& reply) {
 }
 
 exit_code context::complain_of_silence(const error& why) {
-  auto hint = why.code == ec::unreachable
-                ? "; is its node running? To use another one, set --connect or "
-                  "COPPICE_ADDRESS"
-                : "";
+  std::string hint;
+  if (why.code == ec::unreachable)
+    hint = std::string{"; is its node running? "}
+           + (is_loopback(how_.address) ? "'coppice node' starts one. " : "")
+           + "To use another one, set --connect or COPPICE_ADDRESS";
   complain(why.message + hint);
   return exit_code::no_cluster;
 }

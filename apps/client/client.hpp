@@ -25,7 +25,8 @@ std::string user_at_host();
 /// in the user's folder for settings. Empty if the user has no such folder.
 std::filesystem::path client_credential_file();
 
-/// Returns that file if it exists, or if the user has named it.
+/// Returns that file if it exists, or if the user has named it; otherwise the
+/// credential for the node of this machine, if there is one.
 std::filesystem::path find_client_credential();
 
 /// How a client finds a cluster, and how long it tries.

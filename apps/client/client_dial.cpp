@@ -12,6 +12,7 @@
 #include "apps/client/basp_codec.hpp"
 #include "apps/client/client_credential.hpp"
 #include "apps/client/frame_codec.hpp"
+#include "config/node/state_folder.hpp"
 #include "runtime/os/endpoints.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/wall_clock.hpp"
@@ -20,6 +21,7 @@
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
@@ -206,9 +208,15 @@ link_result dial_any_way(const client_options& options, const host_port& target,
   if (!first)
     return first.error();
   reached_node node{target, std::move(first.value())};
-  if (options.credential.empty())
+  auto credential = options.credential;
+  // `coppice node` may have created it while this client waited for the port.
+  if (auto own = own_credential_file(); credential.empty()
+                                        && is_loopback(target)
+                                        && ::access(own.c_str(), F_OK) == 0)
+    credential = own;
+  if (credential.empty())
     return dial_without_credential(node, timeouts.plain_handshake);
-  auto x = link_of(dial_with_file(options.credential, node));
+  auto x = link_of(dial_with_file(credential, node));
   if (x || x.error().code != ec::conflict)
     return x;
   // The node does not speak TLS. Fall back to BASP only locally, where no
@@ -217,7 +225,7 @@ link_result dial_any_way(const client_options& options, const host_port& target,
     return dial_with_basp(node, timeouts.plain_handshake);
   return error{ec::unreachable,
                "the node does not use TLS, but this client has the credential "
-                 + options.credential.string()};
+                 + credential.string()};
 }
 
 } // namespace

@@ -4,6 +4,7 @@
 #include "apps/client/profile.hpp"
 
 #include "apps/client/client.hpp"
+#include "config/node/state_folder.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/text/text_decoder.hpp"
@@ -41,10 +42,11 @@ std::filesystem::path client_credential_file() {
 
 std::filesystem::path find_client_credential() {
   auto file = client_credential_file();
-  return !path_in(credential_variable).empty()
-             || ::access(file.c_str(), F_OK) == 0
-           ? file
-           : "";
+  if (!path_in(credential_variable).empty()
+      || ::access(file.c_str(), F_OK) == 0)
+    return file;
+  file = own_credential_file();
+  return ::access(file.c_str(), F_OK) == 0 ? file : "";
 }
 
 result<proto::ClientProfile>

@@ -6,6 +6,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/client/profile.hpp"
 #include "apps/render/text.hpp"
+#include "config/node/saved_managers.hpp"
 #include "config/node/values.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/spelling.hpp"
@@ -46,6 +47,8 @@ struct command_group {
 
 std::vector<command_group> command_groups() {
   return {
+    {"Set up a cluster",
+     {init_command_info, invite_command_info, join_command_info}},
     {"Run tasks",
      {run_command_info, submit_command_info, cancel_command_info,
       pause_command_info, resume_command_info, change_command_info,
@@ -87,7 +90,7 @@ po::options_description options_of(const command& x) {
     result.add_options()(
       x.own_c ? "connect" : "connect,c", text_value("HOST:PORT[,...]"),
       "one or more managers of the cluster (default: $COPPICE_ADDRESS, the "
-      "managers saved by 'coppice tls join', or 127.0.0.1:7401)")(
+      "managers saved by 'coppice join', or 127.0.0.1:7401)")(
       "patience", text_value("TIME"),
       "timeout for the first connection (default 4s); a lost connection is "
       "retried for at least 60s");
@@ -124,10 +127,16 @@ named_managers(const arguments& args, const proto::ClientProfile& profile) {
     return {"--connect", args.text("connect")};
   if (auto* value = std::getenv(address_variable); value && *value != '\0')
     return {address_variable, value};
+  std::vector<std::string> all{profile.managers().begin(),
+                               profile.managers().end()};
+  if (!profile.managers_file().empty())
+    if (auto saved = read_managers(profile.managers_file()))
+      for (auto& x : saved.value())
+        if (std::ranges::count(all, to_string(x.address)) == 0)
+          all.push_back(to_string(x.address));
   return {"the profile beside the credential",
-          profile.managers().empty()
-            ? to_string(client_options{}.address)
-            : boost::algorithm::join(profile.managers(), ",")};
+          all.empty() ? to_string(client_options{}.address)
+                      : boost::algorithm::join(all, ",")};
 }
 
 result<> read_connection(const arguments& args, client_options& result) {
@@ -179,8 +188,9 @@ screen screen_of(int fd) {
 
 /// Commands for nodes that people try on tasks, with the command that they
 /// want.
-constexpr std::pair<std::string_view, std::string_view> commands_for_tasks[]
-  = {{"kill", "cancel"}, {"stop", "cancel"}, {"top", "task"}, {"log", "logs"}};
+constexpr std::pair<std::string_view, std::string_view> commands_for_tasks[] = {
+  {"kill", "cancel"}, {"stop", "cancel"}, {"top", "task"},     {"log", "logs"},
+  {"status", "task"}, {"shell", "exec"},  {"restart", "retry"}};
 
 /// Returns advice if a command for nodes got a task id, or else nothing. It is
 /// shown only after a failure, because a node may have such a name.
@@ -189,8 +199,10 @@ std::string hint_for_task_id(const std::vector<std::string>& args) {
     args, [](auto& x) { return parse_task_id(x).has_value(); });
   for (auto [given, wanted] : commands_for_tasks)
     if (id != args.end() && args[0] == given)
-      return "'" + args[0] + "' is for nodes; for a task, use 'coppice "
-             + std::string{wanted} + ' ' + *id + "'";
+      return "'" + args[0] + "' is for "
+             + (given == "status" ? "the cluster" : "nodes")
+             + "; for a task, use 'coppice " + std::string{wanted} + ' ' + *id
+             + "'";
   return {};
 }
 
@@ -303,7 +315,7 @@ std::string command_overview() {
   out << "coppice - a cluster runtime for long-running work\n\n"
       << "Example: coppice run --follow -- echo hello\n\n"
       << "Usage: coppice COMMAND [options]\n\nOn the machine of a node:\n";
-  add("node", "start a node from its config file");
+  add("node", "start a node; without options, one for this user");
   add("restore", "create a node's data folder from a backup");
   add("check", "check a backup or a data folder for damage");
   for (auto& group : command_groups()) {
@@ -313,9 +325,10 @@ std::string command_overview() {
   }
   out << "\nFor scripts and tools that were written for Slurm:\n";
   add("slurm", "run sbatch, squeue and Slurm's other commands");
-  out << "\nID is a task (1.1.42), a job or piece of one (1.1.42/price/5), or "
-         "the\n"
-         "last run of a flow or trigger (etl/nightly, etl/nightly/price).";
+  out
+    << "\nID is a task (1.1.42), the name or Slurm id of one, a job or piece "
+       "of one\n"
+       "(1.1.42/price/5), or the last run of a flow or trigger (etl/nightly).";
   out << "\n"
          "'coppice COMMAND --help' explains a command. The manual (docs/) is\n"
          "installed in share/doc/coppice; the package puts that under /usr.\n"

@@ -54,6 +54,6 @@ export function People() {
         ${['Share', 'Slots', 'Memory', 'GPUs', 'Unfinished tasks', 'Files'].map((x) => html`<th class="num">${x}</th>`)}
       </tr></thead><tbody>${products?.products?.map((/** @type {Json} */ x) => html`
         <${Product} key=${x.name} x=${x} />`)}</tbody></table></div><//>
-    <${Section} title="People" more=${html`<span>'coppice tls invite client' adds one</span>`}>
+    <${Section} title="People" more=${html`<span>'coppice invite' adds one</span>`}>
       ${people && html`<${PeopleTable} reply=${people} />`}<//></main>`;
 }

@@ -1,0 +1,71 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/setup/former_node.hpp"
+
+#include "apps/cli/task_pages.hpp"
+#include "apps/commands/setup/node_launch.hpp"
+#include "apps/keeper/keeper_lock.hpp"
+#include "config/node/state_folder.hpp"
+#include "runtime/os/files.hpp"
+
+#include <unistd.h>
+
+#include <cerrno>
+
+namespace coppice {
+
+namespace {
+
+bool has_unfinished_tasks() {
+  client own{{}};
+  auto reply = own.ask(unfinished_tasks());
+  return !reply || reply.value().has_error()
+         || !reply.value().list().tasks().empty();
+}
+
+std::string unused_suffix(const node_config& x) {
+  auto is_used
+    = [](const std::string& path) { return ::access(path.c_str(), F_OK) == 0; };
+  std::string out = ".before-join";
+  for (auto n = 2; is_used(x.data.dir.string() + out)
+                   || is_used(x.tls_folder().string() + out);
+       ++n)
+    out = ".before-join-" + std::to_string(n);
+  return out;
+}
+
+} // namespace
+
+result<> check_former_node(const node_site& site, const node_config& next) {
+  if (!is_data_folder_in_use(next.data.dir)
+      || (site.is_service && !has_unfinished_tasks()))
+    return ok();
+  return error{
+    ec::conflict,
+    std::string{"a single node runs on this machine, and its tasks "
+                "do not move to the cluster; stop it with '"}
+      + (site.is_service ? "systemctl stop coppice" : "coppice stop --wait")
+      + "', then repeat the command"};
+}
+
+result<> set_former_node_aside(context& ctx, const node_site& site,
+                               const node_config& next) {
+  if (site.is_service)
+    if (auto done = run_to_success({"systemctl", "stop", "coppice"}); !done)
+      return done;
+  auto suffix = unused_suffix(next);
+  auto own = own_credential_file().string();
+  for (auto& path :
+       {next.data.dir.string(), next.tls_folder().string(), own + ".json", own})
+    if (::rename(path.c_str(), (path + suffix).c_str()) != 0) {
+      if (errno != ENOENT)
+        return file_refusal(path, "cannot be renamed", errno);
+    } else if (path == next.data.dir) {
+      ctx.out << "the data of this machine's single node is kept in "
+              << printable(path + suffix) << '\n';
+    }
+  return ok();
+}
+
+} // namespace coppice

@@ -1,0 +1,19 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include "apps/cli/command.hpp"
+#include "apps/commands/setup/node_site.hpp"
+
+namespace coppice {
+
+/// Checks that a single node at the site can make way for a node that joins a
+/// cluster: it is stopped, or is a service without unfinished tasks.
+result<> check_former_node(const node_site& site, const node_config& next);
+
+/// Stops that node, and renames its folders. Prints their new names.
+result<> set_former_node_aside(context& ctx, const node_site& site,
+                               const node_config& next);
+
+} // namespace coppice

@@ -1,0 +1,148 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#include "apps/commands/setup/node_launch.hpp"
+
+#include "apps/commands/setup/own_user.hpp"
+#include "apps/keeper/keeper_lock.hpp"
+#include "config/node/values.hpp"
+
+#include <boost/algorithm/string/join.hpp>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <chrono>
+#include <thread>
+
+namespace coppice {
+
+namespace {
+
+/// A manager that takes longer goes on copying without the command.
+constexpr std::chrono::minutes max_catch_up{10};
+
+/// Returns whether the manager *name* votes in every group, or `nullopt` after
+/// it has printed an error.
+std::optional<bool> votes_everywhere(context& ctx, const std::string& name,
+                                     exit_code& code) {
+  auto is_ready = [&](const proto::Manager& x) {
+    return x.name() == name && x.connected() && !x.copies_files()
+           && (x.role() == proto::Manager::VOTER
+               || x.role() == proto::Manager::LEADER);
+  };
+  std::vector<std::string> groups{""};
+  for (size_t i = 0; i < groups.size(); ++i) {
+    proto::Request request;
+    request.mutable_managers()->set_of_group(groups[i]);
+    proto::Reply reply;
+    if (!ctx.ask(std::move(request), reply, code))
+      return std::nullopt;
+    auto& found = reply.managers();
+    if (std::ranges::none_of(found.managers(), is_ready))
+      return false;
+    groups.insert(groups.end(), found.groups().begin(), found.groups().end());
+  }
+  return true;
+}
+
+exit_code await_manager(context& ctx, const std::string& name) {
+  auto deadline = std::chrono::steady_clock::now() + max_catch_up;
+  for (auto code = exit_code::success;;) {
+    auto is_ready = votes_everywhere(ctx, name, code);
+    if (is_ready.value_or(true))
+      return code;
+    if (std::chrono::steady_clock::now() > deadline) {
+      ctx.complain("manager " + name
+                   + " is not ready after 10 minutes; 'coppice managers' shows "
+                     "its progress");
+      return exit_code::refused;
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds{200});
+  }
+}
+
+result<> start_or_reload(const node_site& site, const node_config& x) {
+  auto is_running = is_data_folder_in_use(x.data.dir);
+  // A node that answers there has its new configuration already.
+  auto address = x.node.advertise;
+  address.port = x.node.listen.port;
+  if (is_running && probe(address, std::chrono::seconds{1}))
+    return ok();
+  if (!site.is_service) {
+    std::error_code ignored;
+    return run_to_success(
+      {std::filesystem::read_symlink("/proc/self/exe", ignored), "node",
+       "--config", site.config_file, "--reload"});
+  }
+  auto done = run_to_success({"systemctl", "--quiet", "enable", "coppice"});
+  return done ? run_to_success({"systemctl", "reload-or-restart", "coppice"})
+              : done;
+}
+
+} // namespace
+
+void declare_address(boost::program_options::options_description& x) {
+  x.add_options()("address", text_value("HOST[:PORT]"),
+                  "how other machines reach this one (default: its IP address, "
+                  "and port 7401)");
+}
+
+result<host_port> given_address(const arguments& args, const node_site& site) {
+  auto node = site.config.value_or(node_config{}).node;
+  auto out = args.has("address") ? parse_advertised(args.text("address"))
+                                 : node.advertise;
+  if (!out || (args.has("address") && out.value().host.empty()))
+    return usage_error(
+      "--address: " + (out ? "the address is missing" : out.error().message));
+  if (out.value().port == 0)
+    out.value().port = node.listen.port;
+  return out;
+}
+
+result<> run_to_success(std::vector<std::string> words) {
+  std::vector<char*> argv(words.size() + 1);
+  std::ranges::transform(words, argv.begin(), [](auto& x) { return x.data(); });
+  pid_t child = 0;
+  auto status = -1;
+  if (::posix_spawnp(&child, argv[0], nullptr, nullptr, argv.data(), environ)
+      == 0)
+    while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
+    }
+  if (status == 0)
+    return ok();
+  return error{ec::system_failure,
+               "'" + boost::algorithm::join(words, " ") + "' has failed"};
+}
+
+exit_code launch_node(context& ctx, const node_site& site, const node_config& x,
+                      const client_options& admin) {
+  ctx.out << "its config file is " << printable(site.config_file.string())
+          << '\n';
+  if (!site.is_service && !is_data_folder_in_use(x.data.dir)) {
+    ctx.out << "start it with: coppice node\n";
+    return exit_code::success;
+  }
+  ctx.out.flush();
+  if (auto done = start_or_reload(site, x); !done)
+    return report_setup_error(ctx, done.error());
+  if (!x.node.roles.manager) {
+    ctx.out << "worker " << x.node.id << " is running\n";
+    return exit_code::success;
+  }
+  context own{admin, ctx.out, ctx.err};
+  if (auto code = await_manager(own, x.node.id); code != exit_code::success)
+    return code;
+  ctx.out << "manager " << x.node.id << " is ready\n";
+  welcome_own_user(own);
+  return exit_code::success;
+}
+
+exit_code report_setup_error(context& ctx, const error& why) {
+  ctx.complain(why.message);
+  return exit_code::usage;
+}
+
+} // namespace coppice
