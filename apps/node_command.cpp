@@ -10,10 +10,12 @@
 #include "apps/launcher/launcher.hpp"
 #include "apps/launcher/process_tree.hpp"
 #include "apps/node_reload.hpp"
+#include "apps/own_node.hpp"
 #include "apps/reporter/reporter_bytes.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
+#include "config/node/saved_managers.hpp"
 #include "gateway/gateway.hpp"
 #include "gateway/request_sender.hpp"
 #include "gateway/service_listener.hpp"
@@ -29,6 +31,7 @@
 #include <cstdlib>
 #include <filesystem>
 #include <random>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
@@ -64,9 +67,11 @@ result<> check_next_addresses(const node_config& running,
 }
 
 /// The node process: serves until its keeper stops it.
-int serve(const node_config& config, const node_environment& environment,
+int serve(node_config config, const node_environment& environment,
           const node_code& code, const program_call& call, uint64_t mark) {
   raise_file_limit();
+  // Managers may have joined since the keeper read the list.
+  std::ignore = load_saved_managers(config);
   node_start start;
   start.keeper_mark = mark;
   start.reporter = reporter_bytes();
@@ -123,8 +128,10 @@ keeper_estate estate_of(const node_config& x) {
   return out;
 }
 
+/// @param at_first_start Runs in the first node process.
 int keep_node(const node_config& x, keeper_start start, const node_code& code,
-              const program_call& call) {
+              const program_call& call,
+              const std::function<void()>& at_first_start = {}) {
   start.hand_over = [&](keeper_estate estate) {
     auto now = estate_of(x);
     estate.version = now.version;
@@ -135,6 +142,8 @@ int keep_node(const node_config& x, keeper_start start, const node_code& code,
   auto mark = std::random_device{}();
   return run_keeper(x, std::move(start),
                     [&](const node_environment& environment) {
+                      if (at_first_start && environment.restarts == 0)
+                        at_first_start();
                       return serve(x, environment, code, call, mark);
                     });
 }
@@ -226,8 +235,12 @@ void check_own_port(node_config& x) {
 
 void print_help() {
   std::printf("Starts a node and keeps it running.\n\n"
-              "Usage: coppice node --config FILE [--SECTION.KEY=VALUE ...]\n"
+              "Usage: coppice node [--SECTION.KEY=VALUE ...]\n"
+              "       coppice node --config FILE [--SECTION.KEY=VALUE ...]\n"
               "       coppice node --join FILE [--SECTION.KEY=VALUE ...]\n\n"
+              "Without a file, it uses node.conf in ~/.local/state/coppice, or "
+              "in\n$XDG_STATE_HOME/coppice. The first start writes that file, "
+              "for a whole cluster\nin one node that only you can use.\n\n"
               "Options can be in the file, as \"key = value\" below "
               "\"[section]\", or on the\n"
               "command line, which takes precedence.\n\n"
@@ -235,8 +248,7 @@ void print_help() {
               "Exit codes: 0 stopped; 1 the node crashed too often; 2 wrong "
               "usage or\nconfiguration, or its port or data folder cannot be "
               "used.\n\n"
-              "Example: coppice node --config config/single.conf "
-              "--worker.slots=8\n",
+              "Example: coppice node --worker.slots=8\n",
               option_help().c_str());
 }
 
@@ -256,7 +268,7 @@ int run_launcher_command(const std::vector<std::string>& args) {
   return config && config.value().node.roles.worker ? 0 : usage;
 }
 
-int run_node_command(const program_call& call, node_code code) {
+int run_node_command(program_call call, node_code code) {
   auto former = inherit();
   auto parsed = parse_node_arguments(call.args);
   if (!parsed)
@@ -265,10 +277,14 @@ int run_node_command(const program_call& call, node_code code) {
     print_help();
     return 0;
   }
-  if (parsed.value().config_file.empty() && parsed.value().overrides.empty())
-    return complain({ec::invalid_argument,
-                     "--config FILE is missing; the folder config/ has samples,"
-                     " 'coppice node --help' has all options"});
+  auto is_own = names_no_node(parsed.value());
+  if (is_own) {
+    auto file = prepare_own_node();
+    if (!file)
+      return complain(file.error());
+    parsed.value().config_file = file.value();
+    call.args.push_back("--config=" + file.value().string());
+  }
   auto config = load(parsed.value().config_file, parsed.value().overrides);
   if (!config)
     return complain(config.error());
@@ -313,8 +329,11 @@ int run_node_command(const program_call& call, node_code code) {
   if (former)
     for (auto& line : news_since(*former, now))
       log::print(log::level::info, "coppice node: took " + line);
-  if (x.fleet().empty())
-    return keep_node(x, std::move(start), code, call);
+  if (x.fleet().empty()) {
+    auto welcome = is_own ? prepare_welcome(x) : std::function<void()>{};
+    return welcome ? keep_node(x, std::move(start), code, call, welcome.value())
+                   : complain(welcome.error());
+  }
   if (auto entered = enter_fleet(x); !entered)
     return complain(entered.error());
   auto end = keep_node(x, std::move(start), code,

@@ -14,7 +14,7 @@ namespace coppice {
 /// Runs `coppice node`: checks everything that can be checked without side
 /// effects, then becomes the keeper of the node.
 /// @returns The exit code of the process.
-int run_node_command(const program_call& call, node_code code);
+int run_node_command(program_call call, node_code code);
 
 /// Runs `coppice launcher`, see `launcher_word`.
 /// @returns The exit code of the process.
