@@ -15,12 +15,22 @@ COMMAND = re.compile(r"^  ([a-z][a-z-]*) +(\S.*)$")
 OPTION = re.compile(r"^  (?:-(\w) \[ )?--([\w.-]+)(?: \])?(?: (\[?\S+))?(?: +(\S.*))?$")
 # Of these the next word is the name of a node.
 WITH_NODE = ["drain", "release", "regenerate", "regenerations", "forget", "tree", "top"]
+# Of these it is a task.
+WITH_TASK = ["cancel", "pause", "resume", "change", "retry", "task", "watch", "explain", "logs", "files", "get", "exec",
+             "signal", "forward"]
+# The subcommands that the usage line of a command does not show.
+MORE_VERBS = {"service": "show restart rollback stop start move kill remove",
+              "tls": "create invite join list revoke ca replace finish", "slurm": "link"}
 
 
 class Command:
     def __init__(self, name, brief, text):
         self.name, self.brief, self.text = name, brief, text
         self.options = []
+        usage = re.search(rf"^Usage: coppice {name} (.*)", text, re.MULTILINE)
+        choices = re.sub(r"\[[^]]*\]", "", usage[1] if usage else "").split("|")
+        self.verbs = list(dict.fromkeys([*(x[1] for y in choices if (x := re.match(r" *([a-z]+)\b", y))),
+                                         *MORE_VERBS.get(name, "").split()]))
         for line in text.splitlines():
             if found := OPTION.match(line):
                 letter, word, value, about = found.groups()
@@ -62,14 +72,17 @@ def man_page(version, overview, commands):
 # -- completions ------------------------------------------------------------------
 
 NODES = "coppice nodes --json --patience=500ms 2>/dev/null | sed -n 's/.*\"name\":\"\\([^\"]*\\)\".*/\\1/p'"
+# The ids of the user's latest tasks, and those of their names that mean nothing to a shell: bash expands the words.
+TASKS = ("coppice tasks --mine --newest --limit=100 --json --patience=500ms 2>/dev/null"
+         " | grep -Eo '[{,]\"(id|name)\":\"[[:alnum:]_./-]+\"' | cut -d'\"' -f4 | sort -u")
 
 
 def bash(commands):
-    cases = "\n".join(f'    {x.name}) options="{" ".join("--" + word for _, word, _, _ in x.options)}" ;;'
-                      for x in commands)
+    cases = "\n".join(f'    {x.name}) options="{" ".join("--" + word for _, word, _, _ in x.options)}"'
+                      f' verbs="{" ".join(x.verbs)}" ;;' for x in commands)
     return f"""# Completes the words of coppice in bash.
 _coppice() {{
-  local word=${{COMP_WORDS[COMP_CWORD]}} options=
+  local word=${{COMP_WORDS[COMP_CWORD]}} options= verbs=
   if [[ $COMP_CWORD -eq 1 ]]; then
     COMPREPLY=($(compgen -W "{" ".join(x.name for x in commands)}" -- "$word"))
     return
@@ -81,7 +94,14 @@ _coppice() {{
     COMPREPLY=($(compgen -W "$options" -- "$word"))
     return
   fi
+  if [[ $COMP_CWORD -eq 2 && $verbs ]]; then
+    COMPREPLY=($(compgen -W "$verbs" -- "$word"))
+    return
+  fi
   case ${{COMP_WORDS[1]}} in
+    {"|".join(WITH_TASK)})
+      COMPREPLY=($(compgen -W "$({TASKS})" -- "$word"))
+      [[ $COMP_CWORD -eq 2 ]] || COMPREPLY+=($(compgen -f -- "$word")) ;;
     {"|".join(WITH_NODE)}) COMPREPLY=($(compgen -W "$({NODES})" -- "$word")) ;;
     *) COMPREPLY=($(compgen -f -- "$word")) ;;
   esac
@@ -103,12 +123,17 @@ def zsh(commands):
     for x in commands:
         lines = [f"'--{word}{'=' if value else ''}[{about(text)}]{':value:_files' if value else ''}'"
                  for _, word, value, text in x.options]
+        lines += [f"'1:action:({' '.join(x.verbs)})'"] * bool(x.verbs)
+        lines += ["'1:task:_coppice_tasks'"] * (x.name in WITH_TASK)
         rest = "'*:node:_coppice_nodes'" if x.name in WITH_NODE else "'*:file:_files'"
         cases.append(f"    {x.name}) _arguments {' '.join([*lines, rest])} ;;")
     return f"""#compdef coppice
 # Completes the words of coppice in zsh.
 _coppice_nodes() {{
   compadd -- ${{(f)"$({NODES})"}}
+}}
+_coppice_tasks() {{
+  compadd -- ${{(f)"$({TASKS})"}}
 }}
 _coppice() {{
   local -a commands=(
@@ -130,13 +155,19 @@ _coppice "$@"
 
 
 def fish(commands):
-    lines = ["# Completes the words of coppice in fish."]
+    lines = ["# Completes the words of coppice in fish.", f"function __coppice_tasks; {TASKS}; end"]
     for x in commands:
         lines.append(f"complete -c coppice -n __fish_use_subcommand -f -a {x.name} -d '{quoted(x.brief)}'")
         used = f"-n '__fish_seen_subcommand_from {x.name}'"
         for letter, word, value, text in x.options:
             short = f" -s {letter}" if letter else ""
             lines.append(f"complete -c coppice {used}{short} -l {word}{' -r' if value else ''} -d '{quoted(text)}'")
+        if x.verbs:
+            verbs = " ".join(x.verbs)
+            unused = f"-n 'not __fish_seen_subcommand_from {verbs}'"
+            lines.append(f"complete -c coppice {used} {unused} -f -a '{verbs}'")
+        if x.name in WITH_TASK:
+            lines.append(f"complete -c coppice {used} -a '(__coppice_tasks)'")
         if x.name in WITH_NODE:
             lines.append(f"complete -c coppice {used} -f -a \"({NODES.replace(chr(34), chr(92) + chr(34))})\"")
     return "\n".join(lines) + "\n"
