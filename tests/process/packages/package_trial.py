@@ -15,6 +15,7 @@ import sys
 import tempfile
 
 from clean_root import ROOT, Clean
+from init_trial import try_init
 from virtual_machine import Machine
 
 SMOKE_TEST = """cd "$(mktemp -d)"; export COPPICE_ADDRESS=127.0.0.1:17401
@@ -105,6 +106,7 @@ def main(packages, older):
     lint(packages)
     with tempfile.TemporaryDirectory(prefix="coppice-package-") as name:
         try_bench(pathlib.Path(name), packages)
+        try_init(pathlib.Path(name), packages)
         try_debian_12(pathlib.Path(name), packages, older)
         try_debian_13(pathlib.Path(name), packages)
 

@@ -1,0 +1,58 @@
+# SPDX-FileCopyrightText: 2026 The Coppice contributors
+# SPDX-License-Identifier: BSD-3-Clause
+"""Makes the packaged single node a manager, and then joins another cluster. Only for the guest of init_trial.py."""
+
+import json
+import os
+import pathlib
+import subprocess
+
+from package_guest import CONF, output_of, sh, unit_info
+from systemd_guest import eventually
+
+# The other machine is a network namespace, without systemd.
+OTHER = "ip netns exec other unshare -m sh -c 'mount -t tmpfs none /run/systemd; exec \"$@\"' sh env HOME=/other "
+# An emulated processor is slow.
+PATIENT = "--keepalive.limit=30s --lease.duration=2m --raft.election_timeout=5s"
+
+
+def start_other():
+    return subprocess.Popen(f"{OTHER} coppice node {PATIENT} >/other/log 2>&1", shell=True)
+
+
+def check_init():
+    """init keeps the single node's running task, and closes the gateway. It is safe to repeat."""
+    sh("coppice run --patience=60s -- sh -c 'echo $COPPICE_ATTEMPT; until [ -e /tmp/go ]; do sleep 1; done'")
+    eventually(lambda: sh("coppice logs 1.1.1 2>/dev/null || true") == "1\n")
+    assert "as root" in sh("! sudo -u nobody coppice init")
+    assert "10.9.0.1:7401" in sh("coppice init") and "is ready" in sh("coppice init")
+    assert sh("touch /tmp/go; coppice watch 1.1.1 >/dev/null; coppice logs 1.1.1") == "1\n"
+    assert "401" in sh("! python3 -c \"import urllib.request as x; x.urlopen('http://127.0.0.1:7480/v1/tasks')\"")
+    assert output_of("id", "-un") == "coppice"
+
+
+def check_join():
+    """join renames the data of the single node, starts the service, and waits until the manager votes."""
+    sh("dpkg --purge coppice; rm -r /var/lib/coppice /root/.local; dpkg -i /coppice_*.deb; mkdir /other")
+    sh("coppice run --patience=60s --wait -- true")
+    sh(f"{OTHER} coppice init --name a")
+    start_other()
+    eventually(lambda: "the dashboard is at" in pathlib.Path("/other/log").read_text())
+    line = sh(f"{OTHER} coppice invite manager b 2>/dev/null")
+    assert "manager b is ready" in sh(line) and "id = b" in CONF.read_text() and unit_info("ActiveState") == "active"
+    assert os.listdir("/var/lib/coppice/node.before-join/groups")
+    roles = {x["name"]: x["role"] for x in map(json.loads, sh("coppice managers --json").splitlines())}
+    assert sorted(roles) == ["a", "b"] and sorted(roles.values()) == ["LEADER", "VOTER"], roles
+    keeper = unit_info("MainPID")
+    assert "manager b is ready" in sh(line) and unit_info("MainPID") == keeper
+
+
+if __name__ == "__main__":
+    os.environ["HOME"] = "/root"
+    sh("""ip netns add other; ip link add eth0 type veth peer name eth0 netns other
+          ip addr add 10.9.0.1/24 dev eth0; ip link set eth0 up
+          ip -n other addr add 10.9.0.2/24 dev eth0; ip -n other link set eth0 up; ip -n other link set lo up""")
+    for check in check_init, check_join:
+        check()
+        print(check.__doc__)
+    print("init and join work with systemd.")
