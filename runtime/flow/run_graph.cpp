@@ -74,10 +74,10 @@ void run_graph::change(uint32_t job, const job_record& x) {
 bool run_graph::update(uint32_t job) {
   auto& x = nodes_[job];
   auto up_to_date = is_up_to_date(x);
-  auto now = judge(x);
-  auto differs = now != x.now || up_to_date != x.up_to_date;
   tally(job, -1);
-  x.up_to_date = up_to_date;
+  auto differs = std::exchange(x.up_to_date, up_to_date) != up_to_date;
+  auto now = judge(x);
+  differs = differs || now != x.now;
   settle(x, now);
   tally(job, 1);
   review(job);

@@ -112,6 +112,20 @@ CAF_TEST(only a distributed job that is unchanged keeps its pieces) {
   CAF_CHECK(first_part(job(id, 0)).sequence() != piece.sequence());
 }
 
+CAF_TEST(a job that runs during the retry of another is not repeated) {
+  auto x = flow();
+  add(x, "long");
+  add(x, "short");
+  auto id = start(x);
+  lease(job(id, 0));
+  work(job(id, 1), proto::FAILED);
+  retry(id, {1}, proto::AND_BEHIND);
+  finish(job(id, 0), proto::SUCCEEDED);
+  settle();
+  work(job(id, 1), proto::SUCCEEDED);
+  CAF_CHECK(state(id) == proto::SUCCEEDED);
+}
+
 CAF_TEST(a piece that has succeeded runs again with the jobs after it) {
   auto x = flow();
   add(x, "a").set_split("2");
