@@ -175,9 +175,10 @@ http::response answer_table(const call& x) {
                     : read.error();
   if (table)
     return json(table.value());
+  auto& why = table.error().message;
+  auto subject = why.starts_with("line ") ? "" : "the table ";
   return http::problem(
-    {ec::invalid_argument,
-     (read ? "the table " : "not a table in JSON: ") + table.error().message});
+    {ec::invalid_argument, (read ? subject : "not a table in JSON: ") + why});
 }
 
 } // namespace

@@ -63,6 +63,8 @@ struct table_reading {
   csv_row header{};
   /// The first row above the header that is too wide for a title.
   uint32_t wide_line = 0;
+  /// The first row, if that could also be the header of a single column.
+  uint32_t unclear_line = 0;
   bool has_wanted = false;
   /// Whether the separator also splits the row below the header.
   bool has_cells_below = false;
@@ -98,17 +100,34 @@ table_reading find_header(const csv_reader& start,
     if (line < out.header.line && out.wide_line == 0
         && width >= std::max<size_t>(out.header.width(), 2))
       out.wide_line = line;
+  if (auto first = csv_reader{start}.next();
+      first && !out.has_wanted && first->cells.size() == 1
+      && first->cells[0].find(' ') == std::string::npos
+      && out.header.line > first->line
+      && std::ranges::count(above, out.header.line - 1,
+                            &std::pair<uint32_t, size_t>::first)
+           > 0)
+    out.unclear_line = first->line;
   auto below = csv_reader{out.rows}.next();
   out.has_cells_below
     = below && below->cells.size() > 1 && out.header.cells.size() > 1;
   return out;
 }
 
+bool is_number_or_empty(const std::string& cell) {
+  return cell.find_first_not_of("0123456789.,+- ") == cell.npos;
+}
+
+/// Returns whether a row has only a word such as "Total", and numbers.
+bool is_row_of_totals(const csv_row& x) {
+  static const std::set<std::string> words{"total", "totals", "grand_total",
+                                           "sum",   "summe",  "gesamt"};
+  return x.cells.size() > 1 && words.contains(column_key(x.cells[0]))
+         && std::all_of(x.cells.begin() + 1, x.cells.end(), is_number_or_empty);
+}
+
 result<> check_header(const table_reading& x) {
   auto& header = x.header;
-  auto is_number = [](const std::string& cell) {
-    return cell.find_first_not_of("0123456789.,+-") == cell.npos;
-  };
   if (header.has_bad_quote)
     return bad_table_line(header.line, "has a quote that is not closed");
   if (header.width() > max_table_columns)
@@ -117,7 +136,12 @@ result<> check_header(const table_reading& x) {
     return bad_table_line(x.wide_line, "is as wide as the header on line "
                                          + std::to_string(header.line)
                                          + "; remove what is above the header");
-  if (!x.has_wanted && std::ranges::all_of(header.cells, is_number))
+  if (x.unclear_line != 0)
+    return bad_table_line(
+      x.unclear_line, "may be a title, or the header of a single column; "
+                      "name a column in a placeholder, or put an empty line "
+                      "below the title");
+  if (!x.has_wanted && std::ranges::all_of(header.cells, is_number_or_empty))
     return bad_table_line(header.line, "has numbers, but the first row must "
                                        "name the columns");
   if (header.width() == 1 && header.cells[0].find('|') != std::string::npos)
@@ -199,6 +223,9 @@ result<proto::Table> read_rows(table_reading x,
       out.add_columns(name);
   if (okay = check_wanted_columns(out, wanted); !okay)
     return okay.error();
+  csv_row last;
+  std::vector<uint32_t> without_first_cell;
+  auto first = csv_reader{x.rows}.next().value_or(csv_row{}).line;
   while (auto row = x.rows.next()) {
     auto json = row_as_json(*row, x.header, names.value());
     if (!json)
@@ -206,7 +233,17 @@ result<proto::Table> read_rows(table_reading x,
     if (out.rows_size() == static_cast<int>(max_pieces))
       return bad_table_line(row->line, "is beyond the limit of 10000000 rows");
     out.add_rows(std::move(json.value()));
+    if (row->cells[0].empty())
+      without_first_cell.push_back(row->line);
+    last = std::move(*row);
   }
+  if (out.rows_size() > 2 && without_first_cell == std::vector{first})
+    return bad_table_line(first,
+                          "looks like a row of units, because only it has "
+                          "no first cell; remove it, or move it down");
+  if (is_row_of_totals(last))
+    return bad_table_line(
+      last.line, "looks like a row of totals; remove it, or move it up");
   if (out.rows().empty())
     return bad_table_line(x.header.line, "is a header without rows below it");
   return out;
