@@ -8,6 +8,7 @@
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/state_folder.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/text/printable.hpp"
 
 #include <unistd.h>
 

@@ -76,7 +76,8 @@ result<node_outline> outline_first_manager(const arguments& args,
 result<> set_up_first_manager(const node_site& site, const node_outline& x,
                               const node_config& config) {
   auto done = found_authority(config);
-  if (done && !read_managers(config.managers_file()))
+  if (auto saved = read_managers(config.managers_file());
+      done && (!saved || saved.value().size() == 1))
     done = save_managers(config.managers_file(), {{x.id, x.address}});
   return done ? write_config(site, x) : done;
 }

@@ -61,16 +61,16 @@ public:
   exit_code run(const arguments& args) {
     if (auto okay = plan(args); !okay)
       return report_setup_error(ctx_, okay.error());
-    auto code = is_redeemed(credential_file_of(config_), invitation_)
-                  ? exit_code::success
-                  : redeem();
+    auto is_repeat = is_redeemed(credential_file_of(config_), invitation_);
+    // The node may have learned of managers since the invitation was made.
+    if (auto saved = read_managers(config_.managers_file()); saved && is_repeat)
+      managers_ = std::move(saved.value());
+    auto code = is_repeat ? exit_code::success : redeem();
     if (code == exit_code::success && outline_.is_manager)
       code = add_manager();
     if (code != exit_code::success)
       return code;
-    auto done = read_managers(config_.managers_file()) && !outline_.is_manager
-                  ? ok()
-                  : save_managers(config_.managers_file(), managers_);
+    auto done = save_managers(config_.managers_file(), managers_);
     if (done)
       done = write_config(site_, outline_);
     if (!done)
@@ -159,24 +159,17 @@ private:
       return report_setup_error(ctx_, admin.error());
     admin_ = std::move(admin.value());
     admin_.others.push_back(issuer_);
-    if (auto saved = read_managers(config_.managers_file()))
-      managers_ = std::move(saved.value());
     for (auto& x : managers_)
       admin_.others.push_back(x.address);
     // The local port may still belong to nobody, or to another cluster.
     auto elsewhere = admin_;
     elsewhere.address = issuer_;
     context cluster{elsewhere, ctx_.out, ctx_.err};
+    auto code = add_own_manager(cluster, config_);
     proto::Request request;
-    auto& added = *request.mutable_manager()->mutable_add();
-    added.set_name(outline_.id);
-    added.set_address(to_string(outline_.address));
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (!cluster.ask(request, reply, code))
-      return code;
     request.mutable_managers();
-    if (!cluster.ask(request, reply, code))
+    proto::Reply reply;
+    if (code != exit_code::success || !cluster.ask(request, reply, code))
       return code;
     managers_.clear();
     for (auto& x : reply.managers().managers())

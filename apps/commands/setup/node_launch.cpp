@@ -6,6 +6,8 @@
 #include "apps/commands/setup/own_user.hpp"
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/values.hpp"
+#include "runtime/os/endpoints.hpp"
+#include "runtime/text/printable.hpp"
 
 #include <boost/algorithm/string/join.hpp>
 #include <spawn.h>
@@ -69,7 +71,9 @@ result<> start_or_reload(const node_site& site, const node_config& x) {
   // A node that answers there has its new configuration already.
   auto address = x.node.advertise;
   address.port = x.node.listen.port;
-  if (is_running && probe(address, std::chrono::seconds{1}))
+  if (is_running && site.config
+      && site.config->node.advertise == x.node.advertise
+      && probe(address, std::chrono::seconds{1}))
     return ok();
   if (!site.is_service) {
     std::error_code ignored;
@@ -117,8 +121,28 @@ result<> run_to_success(std::vector<std::string> words) {
                "'" + boost::algorithm::join(words, " ") + "' has failed"};
 }
 
+exit_code add_own_manager(context& ctx, const node_config& x) {
+  auto address = x.node.advertise;
+  if (address.port == 0)
+    address.port = x.node.listen.port;
+  proto::Request request;
+  auto& added = *request.mutable_manager()->mutable_add();
+  added.set_name(x.node.id);
+  added.set_address(to_string(address));
+  proto::Reply reply;
+  auto code = exit_code::success;
+  ctx.ask(std::move(request), reply, code);
+  return code;
+}
+
 exit_code launch_node(context& ctx, const node_site& site, const node_config& x,
                       const client_options& admin) {
+  if (auto found
+      = resolve_host(x.node.advertise.host, 0, std::chrono::seconds{2});
+      !found || interface_of(found.value()).empty())
+    ctx.complain("warning: " + x.node.advertise.host
+                 + " is not an address of this machine; unless it is forwarded "
+                   "here, repeat the command with another --address");
   ctx.out << "its config file is " << printable(site.config_file.string())
           << '\n';
   if (!site.is_service && !is_data_folder_in_use(x.data.dir)) {
@@ -129,11 +153,16 @@ exit_code launch_node(context& ctx, const node_site& site, const node_config& x,
   if (auto done = start_or_reload(site, x); !done)
     return report_setup_error(ctx, done.error());
   if (!x.node.roles.manager) {
-    ctx.out << "worker " << x.node.id << " is running\n";
+    ctx.out << "worker " << x.node.id
+            << " is running; 'coppice nodes' shows whether it is connected\n";
     return exit_code::success;
   }
   context own{admin, ctx.out, ctx.err};
-  if (auto code = await_manager(own, x.node.id); code != exit_code::success)
+  // The address may differ from the one that the cluster has recorded.
+  auto code = add_own_manager(own, x);
+  if (code == exit_code::success)
+    code = await_manager(own, x.node.id);
+  if (code != exit_code::success)
     return code;
   ctx.out << "manager " << x.node.id << " is ready\n";
   welcome_own_user(own);

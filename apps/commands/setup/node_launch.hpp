@@ -23,6 +23,9 @@ result<host_port> given_address(const arguments& args, const node_site& site);
 /// Runs a program from PATH, and waits until it has succeeded.
 result<> run_to_success(std::vector<std::string> words);
 
+/// Has the cluster record the manager *x* with its address. Safe to repeat.
+exit_code add_own_manager(context& ctx, const node_config& x);
+
 /// Starts the service, or makes a running node use its new config file.
 /// Otherwise prints the command that starts the node. Waits until a manager is
 /// ready, and signs its user in.

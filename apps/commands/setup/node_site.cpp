@@ -57,8 +57,20 @@ result<node_site> with_config(node_site x) {
     return text.error();
   x.is_replaceable
     = text.value() == single_node_text(x, config.value().node.id);
-  x.config = std::move(config.value());
+  auto& found = x.config.emplace(std::move(config.value()));
+  x.is_generated
+    = text.value()
+      == config_text({found.node.id, x.data, found.node.advertise,
+                      found.cluster.name, found.node.roles.manager});
   return x;
+}
+
+/// A generated file may only get another address.
+bool may_write(const node_site& site, const node_outline& x) {
+  return site.is_replaceable
+         || (site.is_generated && site.config && site.config->node.id == x.id
+             && site.config->cluster.name == x.cluster
+             && site.config->node.roles.manager == x.is_manager);
 }
 
 } // namespace
@@ -91,7 +103,7 @@ std::string default_node_name() {
 
 result<node_config> planned_config(const node_site& site,
                                    const node_outline& x) {
-  if (site.is_replaceable || !site.config) {
+  if (!site.config || may_write(site, x)) {
     auto settings = parse_settings(config_text(x), site.config_file.string());
     return settings ? load_unchecked({}, settings.value()) : settings.error();
   }
@@ -107,7 +119,7 @@ result<node_config> planned_config(const node_site& site,
 }
 
 result<> write_config(const node_site& site, const node_outline& x) {
-  if (!site.is_replaceable)
+  if (!may_write(site, x))
     return ok();
   // The user of the service must be able to read it from the first moment on.
   auto draft = site.config_file.string() + ".new";

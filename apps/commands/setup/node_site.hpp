@@ -25,6 +25,8 @@ struct node_site {
   std::optional<node_config> config{};
   /// Whether that file is missing, or is the unedited file of a single node.
   bool is_replaceable = true;
+  /// Whether it is the unedited file of a cluster's node.
+  bool is_generated = false;
 };
 
 /// Returns the site in this user's state folder.

@@ -135,7 +135,8 @@ def cluster(binary, folder):
         a.ask("""coppice run --name old -- sh -c 'echo $COPPICE_ATTEMPT; until [ -e ~/go ]; do sleep 0.1; done'""")
         eventually(lambda: a.run("coppice logs old").stdout == "1\n", "the task of the single node runs")
         a.refuses("run 'coppice init'", "coppice invite manager b")
-        assert "manager a is ready" in a.ask("coppice init")
+        assert "not an address of this machine" in a.run("coppice init --address 10.8.0.99").stderr
+        assert "manager a is ready" in a.ask(f"coppice init --address {a.address}")
         assert a.ask("touch go; coppice watch old >/dev/null; coppice logs old") == "1"
         join_b, join_c = (a.ask(f"coppice invite manager {x}") for x in "bc")
         b.refuses("coppice stop", join_b)
