@@ -116,9 +116,13 @@ class Client:
         """Sends an event, and returns whether a trigger waits for it."""
         return "awaited" in self._once(target("events", event), dict(data or {}), key)
 
-    def task(self, id: str) -> Task:
-        """Returns the handle for an id, a name, a Slurm id, or a path such as RUN/JOB/PIECE."""
-        return Task(self._gateways, id)
+    def task(self, id: str | int) -> Task:
+        """Returns the handle for an id, a name, a Slurm id, or a path such as RUN/JOB/PIECE.
+
+        A name is resolved at once, so the handle stays with its task when another one gets that name.
+        """
+        task = Task(self._gateways, str(id))
+        return task if re.match(r"\d*\.\d", task.id) else Task(self._gateways, task.info()["id"])
 
     def tasks(self, *, state: str | Iterable[str] = (), product: str | None = None, kind: str | None = None,
               flow: str | None = None, of: str | None = None, node: str | None = None, text: str | None = None,

@@ -109,10 +109,10 @@ class Task:
     def wait(self, timeout: Time | None = None) -> Json:
         """Waits until the task has ended in any way, and returns its `info`. A TimeoutError does not stop the task."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
-        answered_at, has_warned, submitted, name = time.monotonic(), False, None, self.id
+        answered_at, has_warned, submitted = time.monotonic(), False, None
         while True:
             left = max(deadline - time.monotonic(), 0)
-            path = target("tasks", name, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
+            path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
             try:
                 info = self._gateways.ask(path, within=None if timeout is None else left + 2, needs="id")
             except Unavailable as why:
@@ -127,7 +127,6 @@ class Task:
             if submitted not in (None, info.get("submittedMs")) and "parent" not in info:
                 raise Error(f"the managers have another task {self.id}; they may have started without their data")
             answered_at, submitted = time.monotonic(), info.get("submittedMs")
-            name = name if "parent" in info else info["id"]  # Another task may get the same name meanwhile.
             if info["state"] in ENDED:
                 return info
             if time.monotonic() >= deadline:
