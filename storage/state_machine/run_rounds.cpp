@@ -92,9 +92,10 @@ void leave_out(context ctx, const task_id& run, uint32_t place,
 
 void start_over(context ctx, const task_id& id, proto::TaskRow& row) {
   drop_checkpoints(ctx, id, row);
-  // Not by `end_task`: nothing has failed, so no dependant may start.
+  // Not by `end_task`: no dependant may start, and no cancel is counted.
   if (row.state() == proto::SUCCEEDED) {
-    change_state(ctx, id, row, proto::CANCELLED);
+    count_part(ctx, id, row, false);
+    row.set_state(proto::CANCELLED);
     row.set_reason(proto::RETRY_REQUESTED);
     put_listed(ctx.view, task_list::failed_pieces, id);
   }
