@@ -56,6 +56,14 @@ int run_program(int argc, char** argv, node_code code) {
     args[0] = name;
     exit_at_once(slurm::run_slurm_command(args));
   }
+  // These commands have parsers of their own.
+  std::string help = "--help";
+  if (std::string_view about = argc == 3 && word == "help" ? argv[2] : "";
+      about == "node" || about == "restore" || about == "check"
+      || about == "slurm") {
+    word = about;
+    argv[2] = help.data();
+  }
   if (word == "slurm")
     exit_at_once(slurm::run_slurm_command({argv + 2, argv + argc}));
   if (word == "node") {

@@ -24,7 +24,7 @@ file(GLOB http_sources CONFIGURE_DEPENDS "*/*.cpp")
 coppice_add_layer(http ${http_sources} "${out}/description.cpp")
 # Otherwise make could run the generator for both targets at once.
 add_dependencies(coppice_http coppice_openapi)
-target_link_libraries(coppice_http PUBLIC coppice::storage coppice::tls)
+target_link_libraries(coppice_http PUBLIC coppice::files coppice::storage coppice::tls)
 if(COPPICE_SANITIZE STREQUAL "thread")
   # Asio's fences are beside its locks, and ThreadSanitizer does not know them.
   target_compile_definitions(coppice_http PRIVATE BOOST_ASIO_DISABLE_FENCED_BLOCK)

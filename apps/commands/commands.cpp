@@ -9,6 +9,7 @@
 #include "config/node/saved_managers.hpp"
 #include "config/node/values.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/task_token.hpp"
 
@@ -197,6 +198,10 @@ constexpr std::pair<std::string_view, std::string_view> commands_for_tasks[] = {
 std::string hint_for_task_id(const std::vector<std::string>& args) {
   auto id = std::ranges::find_if(
     args, [](auto& x) { return parse_task_id(x).has_value(); });
+  // These two take no argument at all, so it may also be the name of a task.
+  if (args.size() == 2 && (args[0] == "status" || args[0] == "shell")
+      && is_name(args[1], args[1].size()) && !args[1].starts_with('-'))
+    id = args.begin() + 1;
   for (auto [given, wanted] : commands_for_tasks)
     if (id != args.end() && args[0] == given)
       return "'" + args[0] + "' is for "

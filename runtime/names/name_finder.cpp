@@ -61,7 +61,7 @@ result<> check_task_name(std::string_view text) {
   if (!is_mistyped_id && printable(text) == text)
     return ok();
   return error{ec::invalid_argument,
-               in_quotes(text)
+               in_quotes(printable(text))
                  + " is not a task id such as 1.1.42, nor PRODUCT/FLOW"};
 }
 

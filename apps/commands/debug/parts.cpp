@@ -67,8 +67,9 @@ result<part_path> one_part(const arguments& args) {
     return okay.error();
   auto path = resolve(args.words.front());
   if (path.parts.empty())
-    return usage_error(quote(args.words.front()) + " is a node: name "
-                       + std::string{part_words});
+    return usage_error(
+      quote(args.words.front()) + " is a node: name " + std::string{part_words}
+      + "; for a task, see 'coppice task' and 'coppice retry'");
   return path;
 }
 

@@ -143,8 +143,7 @@ CAF_TEST(what is not understood is named in one line) {
   says({"token", "create", "a", "--role=root"}, "'root'");
   says({"token", "create", "a/b", "--role=admin"}, "A-Za-z0-9._-");
   says({"token", "create", "a", "--role=admin", "--expires=0s"}, "--expires");
-  says({"token", "create", "a", "--role=admin", "--json"},
-       "only works with list");
+  says({"token", "revoke", "a", "--json"}, "only works with create and list");
   says({"token", "list", "a"}, "'a'");
   says({"token", "revoke", "a", "--role=admin"}, "only works with create");
   says({"backup"}, "file is missing");

@@ -382,7 +382,7 @@ CAF_TEST(a stream that cannot begin is a problem) {
   auto x = ask("GET", "/v1/tasks/1.1.1/logs?follow=true");
   CAF_CHECK_EQUAL(status(x), 404u);
   CAF_CHECK(x->heads.empty());
-  auto bad = ask("GET", "/v1/tasks/nonsense/logs");
+  auto bad = ask("GET", "/v1/tasks/1.1/logs");
   CAF_CHECK_EQUAL(status(bad), 400u);
 }
 

@@ -63,6 +63,11 @@ constexpr route_row route_rows[] = {
   {"POST", "/v1/inputs?product=PRODUCT", op, reach::products, R"({"files": [{"path": "a"}]})"},
   {"POST", "/v1/inputs/chunks?product=PRODUCT", op, reach::products, R"({"chunks": ["YQ=="]})"},
   {"GET", "/v1/inputs/TREE/content?path=a", viewer, reach::anything}, // The answer is filtered.
+  {"POST", "/v1/tables", op, reach::anything, R"({"data": "YQpi"})"},
+  {"GET", "/v1/checkpoints/TASK", op, reach::own},
+  {"GET", "/v1/checkpoints/TASK/content?path=a", op, reach::own},
+  {"GET", "/v1/folders/TASK", op, reach::own},
+  {"GET", "/v1/folders/TASK/content?path=a", op, reach::own},
   {"GET", "/v1/files/TASK", viewer, reach::products},
   {"GET", "/v1/files/TASK/content?path=a", viewer, reach::products},
 

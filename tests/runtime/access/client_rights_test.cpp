@@ -48,7 +48,7 @@ CAF_TEST(each role may send these requests and no others) {
               "triggers", "firings",     "shards",        "credentials",
               "renew",    "read_files",  "outputs",       "task_regenerations",
               "usage",    "sign_in",     "series",        "environments",
-              "caller"});
+              "caller",   "resolve"});
   CAF_CHECK(allowed_to(proto::VIEWER) == may);
   may.insert({"submit",         "cancel",         "retry",
               "retry_latest",   "hold",           "lease_tasks",

@@ -56,7 +56,7 @@ constexpr rights_row rights_rows[] = {
   {"regenerations", viewer, reach::anything}, {"task_regenerations", viewer, reach::anything},
   {"credentials", viewer, reach::anything}, {"read_files", viewer, reach::anything},
   {"renew", viewer, reach::anything}, {"sign_in", viewer, reach::anything},
-  {"caller", viewer, reach::anything},
+  {"caller", viewer, reach::anything}, {"resolve", viewer, reach::anything},
   {"tree", viewer}, {"node_tasks", viewer}, {"environments", viewer, reach::anything},
   {"remove_environment", op, reach::anything},
 

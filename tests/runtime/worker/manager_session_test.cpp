@@ -111,10 +111,10 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(manager_session_tests, fixture)
 
-CAF_TEST(a shard without work gets one pull and one report per minute) {
+CAF_TEST(a shard without work gets one pull and one report in five minutes) {
   connect();
   renewals = 0;
-  pass(3min);
+  pass(15min);
   CAF_CHECK_EQUAL(reports, 3);
   CAF_CHECK_EQUAL(pulls.size(), 3u);
   CAF_CHECK_EQUAL(renewals, 0);
