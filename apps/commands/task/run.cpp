@@ -177,7 +177,7 @@ Resources:  --cpus N, --ram SIZE, --gpus N
 Limits:     --timeout TIME        total for all attempts, such as 2h
             --attempts N          tries before the task fails (default 3)
 When:       --after ID            start when this task has succeeded
-            --split N|@FILE       run N times, or per line; for CSV: --table
+            --split N|@FILE       run N times, or per line; --table for CSV
 Watching:   -w, --wait            show progress until the task has ended
             -f, --follow          print its output, and exit with its status
 

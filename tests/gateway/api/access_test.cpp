@@ -235,8 +235,10 @@ CAF_TEST(only what changes nothing is for viewers) {
     CAF_MESSAGE(std::string{x.operation});
     auto is_open = x.path == "/healthz" || x.path == "/readyz";
     CAF_CHECK_EQUAL(x.least == proto::TOKEN_ROLE_UNKNOWN, is_open);
-    CAF_CHECK_EQUAL(x.method == "GET" && x.path != "/v1/people",
-                    x.least <= proto::VIEWER);
+    auto is_private = x.path == "/v1/people"
+                      || x.path.starts_with("/v1/folders")
+                      || x.path.starts_with("/v1/checkpoints");
+    CAF_CHECK_EQUAL(x.method == "GET" && !is_private, x.least <= proto::VIEWER);
   }
 }
 

@@ -212,7 +212,7 @@ CAF_TEST(a list has filters and pages) {
   CAF_CHECK_EQUAL(list.after(), "1.1.5");
   CAF_CHECK_EQUAL(list.limit(), 7u);
   CAF_CHECK(x.value().stale());
-  for (auto query : {"state=tired", "state=", "after=x", "limit=1001",
+  for (auto query : {"state=tired", "state=", "after=1.1", "limit=1001",
                      "limit=-1", "limit=1x", "limit=", "stale=1"})
     CAF_CHECK(!ask(make("GET", std::string{"/v1/tasks?"} + query)));
 }
@@ -226,7 +226,7 @@ CAF_TEST(one task is asked for by its id) {
     x = ask(make("POST", std::string{"/v1/tasks/1.1.5"} + path));
     CAF_REQUIRE(x);
   }
-  for (auto id : {"x", "1.1", "1.1.1.1", "-1.1.1", "%20"})
+  for (auto id : {"1.1", "1.1.1.1", "a%0A", "%FF"})
     CAF_CHECK(!ask(make("GET", std::string{"/v1/tasks/"} + id)));
   proto::Reply reply;
   reply.mutable_get()->add_items()->mutable_error()->set_code(
@@ -247,7 +247,7 @@ CAF_TEST(a path of a task may span segments) {
   CAF_CHECK(named("GET", "1.1.1/logs/logs") == "getLogs 1.1.1/logs");
   CAF_CHECK(named("GET", "1.1.1%2Flogs") == "getTask 1.1.1/logs");
   CAF_CHECK_EQUAL(status(make("GET", "/v1/tasks/1.1.1/a/cancel")), 405u);
-  CAF_CHECK_EQUAL(status(make("GET", "/v1/tasks/counts/a")), 404u);
+  CAF_CHECK(named("GET", "etl/nightly/a/logs") == "getLogs etl/nightly/a");
   CAF_CHECK(!ask(make("GET", "/v1/tasks/1.1.1//a")));
   CAF_CHECK(ask(make("POST", "/v1/tasks/retry", R"({"ids":["1.1.1/a/5"]})")));
 }

@@ -244,7 +244,7 @@ CAF_TEST(what is wrong with a call is said) {
                       http::query_list{{"attempt", "-1"}}})
     CAF_CHECK(!api::open_logs(make(query)));
   auto bad = make();
-  bad.path["id"] = "x";
+  bad.path["id"] = "1.1";
   CAF_CHECK(!api::open_logs(bad));
   CAF_CHECK(!api::open_progress(bad));
 }
