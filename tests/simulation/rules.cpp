@@ -192,7 +192,9 @@ void check_tasks(const ledger& book, const user_record& user,
     auto successes = std::ranges::count(task.attempts(), proto::SUCCEEDED,
                                         &proto::Attempt::outcome);
     // The retry of a run may repeat its jobs.
-    require(successes <= 1 || task.id() == user.rerun_piece
+    auto is_rerun = !user.rerun_piece.empty()
+                    && (task.id() == user.rerun_piece || task.id() == user.id);
+    require(successes <= 1 || is_rerun
               || (user.spec.has_flow() && user.has_intervened),
             1, user.number, task.id() + " has succeeded twice");
     if (task.has_pieces())

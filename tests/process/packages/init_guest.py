@@ -23,7 +23,7 @@ def start_other():
 def check_init():
     """init keeps the single node's running task, and closes the gateway. It is safe to repeat."""
     sh("coppice run --patience=60s -- sh -c 'echo $COPPICE_ATTEMPT; until [ -e /tmp/go ]; do sleep 1; done'")
-    eventually(lambda: sh("coppice logs 1.1.1 2>/dev/null || true") == "1\n")
+    eventually(lambda: sh("coppice logs 1.1.1 2>/dev/null || true") == "1\n", "the task's first line")
     assert "as root" in sh("! sudo -u nobody coppice init")
     assert "10.9.0.1:7401" in sh("coppice init") and "is ready" in sh("coppice init")
     assert sh("touch /tmp/go; coppice watch 1.1.1 >/dev/null; coppice logs 1.1.1") == "1\n"
@@ -37,7 +37,7 @@ def check_join():
     sh("coppice run --patience=60s --wait -- true")
     sh(f"{OTHER} coppice init --name a")
     start_other()
-    eventually(lambda: "the dashboard is at" in pathlib.Path("/other/log").read_text())
+    eventually(lambda: "the dashboard is at" in pathlib.Path("/other/log").read_text(), "the other machine's node")
     line = sh(f"{OTHER} coppice invite manager b 2>/dev/null")
     assert "manager b is ready" in sh(line) and "id = b" in CONF.read_text() and unit_info("ActiveState") == "active"
     assert os.listdir("/var/lib/coppice/node.before-join/groups")
