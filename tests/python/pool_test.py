@@ -1,6 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
+import atexit
 import concurrent.futures
 import contextlib
 import io
@@ -63,6 +64,47 @@ with coppice.Executor(1, initializer=lambda: settings.update(model=5), python=sy
     settings["rate"] = 2
     print(pool.submit(lambda: settings).result())""")
         self.assertRegex(client.stdout.read(), "(?s)uses the global 'settings'.*{'rate': 1, 'model': 5}")
+
+    def test_what_an_initializer_stores_in_a_class_stays(self):
+        client = self.script("""
+import gc
+class Model:
+    factor = 1
+    load = classmethod(lambda cls: setattr(cls, "factor", 10))
+    predict = classmethod(lambda cls, x: cls.factor * x)
+with coppice.Executor(1, initializer=Model.load, python=sys.executable, show_output=False) as pool:
+    pool.submit(gc.collect).result()
+    first, Model.factor = pool.submit(Model.predict, 3).result(), 2
+    print(first, pool.submit(Model.predict, 3).result())""")
+        self.assertEqual(client.stdout.read(), "30 30\n")
+
+    def test_processes_exit_like_programs(self):
+        def begin(path):
+            sys.results = open(path, "w")  # Nobody closes it.
+            atexit.register(print, "handler", file=sys.results)
+
+        def work():
+            threading.Timer(0.3, print, ["thread"], {"file": sys.results}).start()
+        for name, options in {"shutdown": {}, "idle": {"idle_timeout": 0.1}}.items():
+            path = self.home / name
+            with coppice.Executor(1, initializer=begin, initargs=[path], python=sys.executable, **options) as pool:
+                pool.submit(work).result()
+                eventually(lambda: not options or path.read_text(), "the idle process exits")
+            self.assertEqual(path.read_text(), "thread\nhandler\n")
+        with coppice.Executor(1, stop_timeout=0.2, python=sys.executable) as pool:
+            pool.submit(lambda: threading.Timer(999, print).start()).result()
+
+    def test_an_error_while_loading_a_call_reaches_the_caller(self):
+        class Broken:
+            __call__ = print
+
+            def __reduce__(self):
+                return int, ("no number",)
+        for pool in self.pool(), self.pool(max_workers=1):
+            for call in (Broken(), 1), (abs, Broken()):
+                self.assertRaisesRegex(ValueError, "no number", pool.submit(*call).result)
+        self.assertRaisesRegex(concurrent.futures.BrokenExecutor, "no number",
+                               self.pool(initializer=Broken()).submit(abs, 1).result)
 
     def test_processes_that_have_not_started_are_withdrawn(self):
         pool = self.pool(max_workers=9, cpus=4, product="wide")

@@ -110,6 +110,12 @@ def end_with(parent: int) -> None:
     os.killpg(0, signal.SIGKILL)
 
 
+def exit_like_a_program() -> None:
+    """Waits for threads, runs exit handlers and closes files. A child of multiprocessing skips most of that."""
+    import ctypes
+    ctypes.pythonapi.Py_Exit(0)
+
+
 def serve_slot(work: Work, line: Connection, slot: int) -> None:
     """Is the main function of the child process that runs the tasks of a slot."""
     def leave() -> None:
@@ -124,10 +130,12 @@ def serve_slot(work: Work, line: Connection, slot: int) -> None:
         signal.signal(number, signal.SIG_DFL)
     os.register_at_fork(after_in_child=leave)
     threading.Thread(target=end_with, args=[slot], daemon=True).start()
-    while True:
-        channel = LeaseChannel(line, line.recv())
+    while lease := line.recv():
+        channel = LeaseChannel(line, lease)
         enter(channel)
         channel.send("finish", work(channel))
+    enter(None)
+    exit_like_a_program()
 
 
 class Runner:
@@ -164,6 +172,14 @@ class Runner:
         if self.process.pid and not self.line.closed:
             with contextlib.suppress(ProcessLookupError):
                 os.killpg(self.process.pid, number)
+
+    def end(self, timeout: float) -> None:
+        """Gives an idle process *timeout* seconds to exit by itself, and then kills what is left."""
+        self.start({})
+        until = time.monotonic() + timeout
+        while self.process.is_alive() and time.monotonic() < until:
+            self.process.join(0.05)  # Without a limit, this would also wait for the processes that it has forked.
+        self.close()
 
     def close(self) -> None:
         self.send_signal(signal.SIGKILL)

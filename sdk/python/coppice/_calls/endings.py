@@ -46,6 +46,7 @@ def conclude(tracker: Tracker, is_interrupted: bool) -> None:
     try:
         if not is_interrupted:
             tracker.is_idle.wait()
+            tracker.join_pool()
     finally:
         if not tracker.is_idle.is_set() and not tracker.sender.key:
             tracker.cancel(even_running=True)
@@ -61,6 +62,9 @@ def conclude_all() -> None:
         # The callback of one executor may submit to another.
         while not is_interrupted and (busy := [x for x in trackers if not x.is_idle.is_set()]):
             busy[0].is_idle.wait()
+        for x in [] if is_interrupted else list(trackers):
+            x.is_shut = True
+            x.join_pool()
     finally:
         for x in list(trackers):
             x.is_shut = True  # Nothing would wait for the calls of a later exit handler.

@@ -71,6 +71,8 @@ class Pool:
         #: Held while a command is being submitted. A signal handler may stop the pool in the same thread.
         self.starting = threading.RLock()
         self.is_stopped = False
+        #: The commands that `stop` has cancelled.
+        self.stopped: set[str] = set()
 
     def maintain(self, calls: int) -> None:
         """Starts commands as needed for *calls* pending calls.
@@ -134,5 +136,13 @@ class Pool:
         if self.starting.acquire(timeout=within):
             self.starting.release()
         # Forget the commands only once they are cancelled: another thread may stop the pool too, and then exit.
-        cancel_tasks(self.gateways, list(self.processes), within)
+        cancel_tasks(self.gateways, names := list(self.processes), within)
+        self.stopped.update(names)
         self.processes = {}
+
+    def await_exits(self) -> None:
+        """Waits until the cancelled commands have ended."""
+        for name in list(self.stopped):
+            while read_task(self.gateways, name, "2s")["state"] not in ENDED:
+                pass
+            self.stopped.discard(name)

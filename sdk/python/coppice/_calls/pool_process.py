@@ -10,7 +10,6 @@ from __future__ import annotations
 import base64
 import contextlib
 import faulthandler
-import functools
 import json
 import logging
 import math
@@ -52,6 +51,19 @@ CACHE_BYTES = 1 << 30
 INITIALIZE = "initialize"
 
 
+class Terminated(BaseException):
+    """The node is stopping this command."""
+
+
+def raise_terminated(*_: object) -> None:
+    signal.signal(signal.SIGTERM, ignore_signal)
+    raise Terminated
+
+
+def ignore_signal(*_: object) -> None:
+    """Does nothing. Unlike SIG_IGN, this handler is not inherited by the programs that a process starts."""
+
+
 def connect(setup: dict[str, Any], home: str) -> Gateways:
     """Trusts the cluster's CA, and the certificates that the caller trusts."""
     own, trusted = task_profile(), pathlib.Path(home, "trusted.pem")
@@ -80,7 +92,10 @@ class CallRunner:
             return failure(f"exit_{remote.UNFIT}", str(why))
         except Error as why:  # The store has refused a value.
             return failure(type(why).__name__, str(why))
+        except Exception as why:
+            return failure(type(why).__name__, f"cannot load the call: {why!r}\n\n{traceback.format_exc()}")
         finally:
+            signal.signal(signal.SIGTERM, ignore_signal)  # The node signals this process too, but its parent ends it.
             sys.stdout.flush()
 
     def initialize(self) -> Json:
@@ -89,7 +104,7 @@ class CallRunner:
         faulthandler.enable(self.crash_file.open("w"), all_threads=False)
         if self.setup["log_levels"] is not None:
             start_capture(self.setup["log_levels"])
-        initializer = remote.load(self.setup["initializer"], self.home)
+        initializer = remote.load_function(self.setup["initializer"], self.home)
         try:
             initializer and initializer()
         except BaseException as why:
@@ -109,7 +124,7 @@ class CallRunner:
         try:
             batch.run(lambda percent: channel.progress(percent, ""))
         finally:
-            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            signal.signal(signal.SIGTERM, ignore_signal)
         file = pathlib.Path(self.home, remote.OUTPUT)
         result, fails = batch.finish(str(file), channel.lease["attempt"], function in self.warm)
         self.warm.add(function)
@@ -153,36 +168,51 @@ class PoolProcess:
         self.request = {"client": task, "kinds": [KIND], "queue": setup["queue"], "product": product,
                         "wait": f"{POLL_SECONDS}s"}
         self.key, self.active_at = uuid.uuid4().hex, 0.0
-        self.is_idle = False
+        self.is_idle, self.stop_seconds = False, setup["stop_seconds"]
+        self.runner: Runner | None = None
         self.work = CallRunner(setup, home, product)
         self.stop_request = pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted")
 
     def serve(self) -> int:
+        signal.signal(signal.SIGTERM, raise_terminated)
+        try:
+            self.run_calls()
+            signal.signal(signal.SIGTERM, ignore_signal)
+        except Terminated:
+            self.end_runner()
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+            signal.raise_signal(signal.SIGTERM)
+        finally:
+            self.end_runner()
+        return 0
+
+    def run_calls(self) -> None:
+        """Leases and runs calls until this process has been idle for too long."""
         # Coppice moves a command that has a checkpoint only after its next one. So dummy checkpoints between calls keep
         # a call from being interrupted.
         self.allow_stop()
-        runner = self.start_runner()
-        try:
+        self.runner = self.start_runner()
+        self.active_at = time.monotonic()
+        while time.monotonic() - self.active_at < self.idle_seconds:
+            if self.stop_request.exists():
+                if self.is_idle:
+                    break  # A preempted process would be queued again, and take its slot back.
+                self.allow_stop()
+                time.sleep(0.5)
+            elif not self.runner.is_usable():
+                self.runner.close()
+                self.runner = self.start_runner()
+            elif not (lease := self.next_lease()):
+                self.report_idle(time.monotonic() - self.active_at >= YIELD_SECONDS)
+                continue
+            else:
+                self.report_idle(False)
+                self.run(lease, self.runner)
             self.active_at = time.monotonic()
-            while time.monotonic() - self.active_at < self.idle_seconds:
-                if self.stop_request.exists():
-                    if self.is_idle:
-                        break  # A preempted process would be queued again, and take its slot back.
-                    self.allow_stop()
-                    time.sleep(0.5)
-                elif not runner.is_usable():
-                    runner.close()
-                    runner = self.start_runner()
-                elif not (lease := self.next_lease()):
-                    self.report_idle(time.monotonic() - self.active_at >= YIELD_SECONDS)
-                    continue
-                else:
-                    self.report_idle(False)
-                    self.run(lease, runner)
-                self.active_at = time.monotonic()
-        finally:
-            runner.close()
-        return 0
+
+    def end_runner(self) -> None:
+        if self.runner:
+            self.runner.end(self.stop_seconds)
 
     def report_idle(self, is_idle: bool) -> None:
         if is_idle != self.is_idle:
@@ -196,8 +226,12 @@ class PoolProcess:
     def start_runner(self) -> Runner:
         runner = Runner(self.work)
         runner.start({"id": INITIALIZE})
-        while not (end := runner.receive(INITIALIZE, 1).get("finish")):
-            pass
+        try:
+            while not (end := runner.receive(INITIALIZE, 1).get("finish")):
+                pass
+        except Terminated:
+            runner.close()
+            raise
         if "error" in end:
             runner.close()
             print(self.work.crash_file.read_text(), end="", file=sys.stderr)
@@ -215,22 +249,23 @@ class PoolProcess:
         return dict(answer["leases"][0]) if "leases" in answer else None
 
     def run(self, lease: Json, runner: Runner) -> None:
-        runner.start(lease)
         held = Lease(self.gateways, lease, runner)
-        signal.signal(signal.SIGTERM, functools.partial(self.give_up, held, runner))
         try:
+            runner.start(lease)
             self.follow(held)
-        finally:
-            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        except Terminated:
+            self.give_up(held, runner)
+            raise
 
-    def give_up(self, held: Lease, runner: Runner, number: int, _: object) -> None:
-        """Fails the current call when this command is stopped, so that nobody waits for its lease to expire."""
-        runner.send_signal(signal.SIGKILL)
-        with contextlib.suppress(Error):
+    def give_up(self, held: Lease, runner: Runner) -> None:
+        """Ends the current call when this command is stopped, so that nobody waits for its lease to expire."""
+        end = held.latest.get("finish", {})
+        if end.get("outcome") != "SUCCEEDED":  # The signal may have made the call fail.
             end = failure("process_stopped", "its process was stopped")
+        if "finish" not in held.latest:
+            runner.close()
+        with contextlib.suppress(Error):
             self.gateways.ask(target("leases", held.id, "finish"), end, within=2)
-        signal.signal(number, signal.SIG_DFL)
-        signal.raise_signal(number)
 
     def follow(self, held: Lease) -> None:
         """Serves a lease until it ends. Adds the crash report to the error if a signal killed the call."""

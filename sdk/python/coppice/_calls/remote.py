@@ -106,13 +106,29 @@ def dump_exception(why: BaseException) -> tuple[bytes, str]:
     return dump(RuntimeError(text.splitlines()[-1])), text
 
 
+def load_function(parts: list[bytes | str], folder: str) -> Any:
+    """Returns the function of a batch. If loading it raises an exception, returns a function that raises it."""
+    try:
+        return load(parts, folder)
+    except Unfit:
+        raise
+    except (Exception, SystemExit) as why:
+        return functools.partial(raise_again, why, why.__traceback__)
+
+
+def raise_again(why: BaseException, trace: Any, /, *args: object, **kwargs: object) -> None:
+    raise why.with_traceback(trace)
+
+
 def call(function: Any, arguments: list[tuple[str | None, Any]], folder: str) -> tuple[bytes, str]:
     """Returns the pickled value or exception, and the traceback."""
-    values = {id(x): load(x, folder) for _, x in arguments}
     try:
+        values = {id(x): load(x, folder) for _, x in arguments}
         return dump(function(*[values[id(x)] for name, x in arguments if name is None],
                              **{name: values[id(x)] for name, x in arguments if name is not None})), ""
     except BaseException as why:
+        if isinstance(why, Unfit):
+            raise
         return dump_exception(why)
 
 
@@ -134,7 +150,7 @@ class Batch:
             start_capture(self.order["log_levels"])
         unpacking.future_results = {token: functools.partial(load, x, self.folder)
                                     for token, x in self.order["futures"].items()}
-        function, imports = load(self.order["function"], self.folder), ImportClock()
+        function, imports = load_function(self.order["function"], self.folder), ImportClock()
         try:
             self.run_calls(function, imports, report)
         finally:

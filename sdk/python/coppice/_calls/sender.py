@@ -17,7 +17,7 @@ from .._client import Client
 from .._errors import Error, Refused
 from .._gateways import target
 from .._task import Task
-from .._values import AnyPath, Json
+from .._values import AnyPath, Json, seconds
 from . import remote
 from .call import Call
 from .packing import Blob, Part
@@ -37,6 +37,8 @@ PARTS = "COPPICE_CALL_PARTS"
 CRASHES = [f"signal_{x}" for x in (4, 6, 7, 8, 11)]
 #: With max_workers, these fields are about each call, and the others about the processes.
 CALL_FIELDS = "retry", "keep", "notify", "pools", "delay", "notBefore", "after", "afterAny", "afterFailure", "paused"
+#: How long the processes of a pool may take to exit, unless the executor has a stop_timeout.
+STOP_TIMEOUT = "60s"
 
 
 def log_levels() -> dict[str, int]:
@@ -69,17 +71,20 @@ class Sender:
         """Creates the pool. *marks* identify the initializer. With a key, the same options give the same queue."""
         def process(key: str) -> Json:
             order = {"queue": queue, "idle_seconds": idle_seconds, "initializer": initializer,
+                     "stop_seconds": seconds(stop_timeout),
                      "log_levels": log_levels() if self.shows_output else None,
                      "certificates": certificates_in(self.gateways.ca)}
             spec = self.template.command(order, {x for x in initializer if isinstance(x, Blob)})
             spec = {name: x for name, x in spec.items() if name not in CALL_FIELDS}
-            spec["timeouts"] = {name: x for name, x in spec.get("timeouts", {}).items() if name in ("stop", "noAnswer")}
+            spec["timeouts"] = {name: x for name, x in spec.get("timeouts", {}).items() if name == "noAnswer"}
+            spec["timeouts"]["stop"] = stop_timeout
             spec["retry"] = {"attempts": 10, "backoff": "0.100s", "maxBackoff": "2s",
                              "finalErrors": [f"exit_{remote.UNFIT}", "cannot_start"]}
             spec["exec"].setdefault("preemptible", True)
             del spec["exec"]["files"]["outputs"]
             return spec | {"name": pool.name, "idempotencyKey": key}
 
+        stop_timeout = self.template.given.get("timeouts", {}).get("stop", STOP_TIMEOUT)
         same = self.key, self.template.basis, self.template.options, sorted(marks.items())
         queue = short_hash(same) if self.key else self.random_key
         self.pool = pool = Pool(self.gateways, size, queue, lambda key: self.submit(functools.partial(process, key)),

@@ -100,6 +100,13 @@ class Tracker:
             if self.pool:
                 self.pool.stop(within=5)
 
+    def join_pool(self) -> None:
+        """Stops the processes of the pool, and waits until they have run their exit handlers."""
+        self.stop_pool()
+        with contextlib.suppress(Error):
+            if self.pool:
+                self.pool.await_exits()
+
     def run(self) -> None:
         pause = 0.0
         while True:

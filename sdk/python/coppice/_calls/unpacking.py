@@ -13,7 +13,10 @@ if TYPE_CHECKING:
 namespaces: dict[str, dict[str, Any]] = {}
 #: The hash of each global variable or class attribute, as the caller last sent it.
 received: dict[tuple[int, str], bytes] = {}
-#: The variables that existed once the initializer had run.
+#: The classes that were sent by value. Otherwise the garbage collector would drop them, with what calls have stored.
+classes: dict[int, type] = {}
+
+#: The variables and class attributes that existed once the initializer had run.
 kept: set[tuple[int, str]] = set()
 #: Loads the result of each future among the arguments of the current call.
 future_results: dict[int, Callable[[], object]] = {}
@@ -27,8 +30,19 @@ def shared_globals(module: str, basics: dict[str, Any]) -> dict[str, Any]:
 
 
 def keep_globals() -> None:
-    """Marks the current globals as ones that later calls must not overwrite."""
+    """Marks the current globals and class attributes as ones that later calls must not overwrite."""
     kept.update((id(own), name) for own in namespaces.values() for name in own)
+    kept.update((id(kind), name) for kind in classes.values() for name in vars(kind))
+
+
+def keeps_own_value(key: tuple[int, str], digest: bytes, what: str) -> bool:
+    """Returns whether a variable keeps its value in this process, given the hash of the value that a call has sent."""
+    is_changed = received.setdefault(key, digest) != digest
+    received[key] = digest
+    if is_changed and key in kept:
+        import warnings
+        warnings.warn(f"the initializer uses the {what}, so calls do not see that you have changed it")
+    return key in kept or not is_changed
 
 
 def restore_function(function: Any, packed: tuple[Any, Any, dict[str, bytes]]) -> None:
@@ -39,23 +53,19 @@ def restore_function(function: Any, packed: tuple[Any, Any, dict[str, bytes]]) -
     restore, state, hashes = packed
     own = function.__globals__
     for name, digest in hashes.items():
-        is_changed = received.setdefault(key := (id(own), name), digest) != digest
-        if is_changed and key in kept:
-            import warnings
-            warnings.warn(f"the initializer uses the global {name!r}, so calls do not see that you have changed it")
-        if name in own and (key in kept or not is_changed):
+        if keeps_own_value((id(own), name), digest, f"global {name!r}") and name in own:
             del state[1]["__globals__"][name]
-        received[key] = digest
     restore(function, state)
 
 
 def restore_class(kind: type, packed: tuple[Any, Any, dict[str, bytes]]) -> None:
     """Like `restore_function`, but keeps the attributes of a class until the caller changes them."""
     restore, state, hashes = packed
+    classes[id(kind)] = kind
     for name, digest in hashes.items():
-        if received.get((id(kind), name)) == digest and name in vars(kind):
+        is_known = (key := (id(kind), name)) in received or key in kept  # A new enum already has its members.
+        if keeps_own_value(key, digest, f"class of {kind.__name__}.{name}") and is_known and name in vars(kind):
             del state[0][name]
-        received[id(kind), name] = digest
     restore(kind, state)
 
 
