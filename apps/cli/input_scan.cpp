@@ -4,6 +4,7 @@
 #include "apps/cli/input_scan.hpp"
 
 #include "apps/cli/arguments.hpp"
+#include "apps/cli/git_listing.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/text/spelling.hpp"
@@ -74,12 +75,18 @@ result<file_scan> scan_input(const std::string& path,
       + (base == "." ? "" : " in " + in_quotes(base.string())));
   ignore_files own{".coppiceignore", base, std::move(listed)};
   ignore_files git{".gitignore", base};
+  git_listing listing;
+  // The patterns also apply outside of repositories, and in encodings that git
+  // does not read.
+  auto is_gitignored = [&](const file_source& x, bool is_folder) {
+    return listing.decide(x.from).value_or(git.decide(x, is_folder) == true);
+  };
   std::set<std::string> gitignored_names;
   auto has_ignored = false;
   rules.ignores = [&](const file_source& x, bool is_folder) {
     auto is_ignored = own.decide(x, is_folder);
     if (!is_ignored && (of.gitignore() || !own.has_found())
-        && git.decide(x, is_folder) == true) {
+        && is_gitignored(x, is_folder)) {
       is_ignored = of.gitignore();
       if (!of.gitignore())
         gitignored_names.insert(in_quotes(x.name));
@@ -100,6 +107,11 @@ result<file_scan> scan_input(const std::string& path,
   auto& scan_warnings = out.value().warnings;
   shorten_warnings(scan_warnings);
   warn_of_excluded_matches(path, sources, of, scan_warnings);
+  if (of.gitignore() && !listing.failed_folder().empty())
+    scan_warnings.push_back("git cannot run in "
+                            + in_quotes(listing.failed_folder())
+                            + ", so only the .gitignore files in the current "
+                              "folder and in the input apply");
   if (!own.has_found() && !gitignored_names.empty())
     scan_warnings.push_back(
       "the input " + in_quotes(path) + " has files that .gitignore names: "

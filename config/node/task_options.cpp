@@ -332,9 +332,7 @@ std::vector<task_option> command_options() {
        return set_text(files_in(to).add_exclude_from(), x);
      },
      task_option::shape::list},
-    {"gitignore", "",
-     "exclude from inputs whatever their .gitignore files list, including "
-     "those in subfolders",
+    {"gitignore", "", "exclude from inputs whatever git ignores",
      [](spec& to, option_value x) {
        return set_parsed(parse_bool(x),
                          [&](auto y) { files_in(to).set_gitignore(y); });

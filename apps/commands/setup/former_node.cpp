@@ -3,6 +3,7 @@
 
 #include "apps/commands/setup/former_node.hpp"
 
+#include "apps/cli/other_programs.hpp"
 #include "apps/cli/task_pages.hpp"
 #include "apps/commands/setup/node_launch.hpp"
 #include "apps/keeper/keeper_lock.hpp"

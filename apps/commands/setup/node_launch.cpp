@@ -3,15 +3,13 @@
 
 #include "apps/commands/setup/node_launch.hpp"
 
+#include "apps/cli/other_programs.hpp"
 #include "apps/commands/setup/own_user.hpp"
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/values.hpp"
 #include "runtime/os/endpoints.hpp"
 #include "runtime/text/printable.hpp"
 
-#include <boost/algorithm/string/join.hpp>
-#include <spawn.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -104,21 +102,6 @@ result<host_port> given_address(const arguments& args, const node_site& site) {
   if (out.value().port == 0)
     out.value().port = node.listen.port;
   return out;
-}
-
-result<> run_to_success(std::vector<std::string> words) {
-  std::vector<char*> argv(words.size() + 1);
-  std::ranges::transform(words, argv.begin(), [](auto& x) { return x.data(); });
-  pid_t child = 0;
-  auto status = -1;
-  if (::posix_spawnp(&child, argv[0], nullptr, nullptr, argv.data(), environ)
-      == 0)
-    while (::waitpid(child, &status, 0) < 0 && errno == EINTR) {
-    }
-  if (status == 0)
-    return ok();
-  return error{ec::system_failure,
-               "'" + boost::algorithm::join(words, " ") + "' has failed"};
 }
 
 exit_code add_own_manager(context& ctx, const node_config& x) {

@@ -20,9 +20,6 @@ void declare_address(boost::program_options::options_description& x);
 /// Its host is empty if neither has one.
 result<host_port> given_address(const arguments& args, const node_site& site);
 
-/// Runs a program from PATH, and waits until it has succeeded.
-result<> run_to_success(std::vector<std::string> words);
-
 /// Has the cluster record the manager *x* with its address. Safe to repeat.
 exit_code add_own_manager(context& ctx, const node_config& x);
 

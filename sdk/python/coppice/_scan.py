@@ -14,6 +14,7 @@ import warnings
 from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 
+from ._git import GitListing
 from ._ignore import IgnoreFiles, Rule
 from ._values import Json
 
@@ -60,16 +61,22 @@ class InputFilter:
     def __init__(self, excludes: list[str], listed: list[list[Rule]], obeys_git: bool = False) -> None:
         self.excludes, self.obeys_git = excludes, obeys_git
         self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [], is_strict=obeys_git)
+        self.listing = GitListing()
         self.of_git: set[str] = set()
+
+    def is_gitignored(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
+        """Asks git first. The patterns also apply outside of repositories, and in encodings that git does not read."""
+        by_patterns, by_git = self.git.decide(source, name, is_folder), self.listing.decide(source)
+        return bool(by_patterns if by_git is None else by_git)
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
         """Returns whether an ignore file leaves this path out of the inputs."""
         if (is_ignored := self.own.decide(source, name, is_folder)) is not None:
             return is_ignored
         if self.obeys_git:
-            return bool(self.git.decide(source, name, is_folder))
+            return self.is_gitignored(source, name, is_folder)
         with contextlib.suppress(OSError, ValueError):  # Here .gitignore is read only for a warning.
-            if not self.own.has_found and self.git.decide(source, name, is_folder):
+            if not self.own.has_found and self.is_gitignored(source, name, is_folder):
                 self.of_git.add(str(name))
         return False
 
@@ -88,6 +95,9 @@ class InputFilter:
         if self.of_git and not self.own.has_found:
             warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; leave them "
                           "out with gitignore=True, or say what to leave out in a .coppiceignore, which may be empty")
+        if self.obeys_git and self.listing.failed_folder:
+            warnings.warn(f"git cannot run in '{self.listing.failed_folder}', so only the .gitignore files in the "
+                          "current folder and in the inputs apply")
         for x in self.excludes:
             if x.startswith(("!", "~/", os.getcwd() + "/")) or ".." in x.split("/"):
                 warnings.warn(f"the exclude {x!r} is no path in the task's folder; exceptions need a .coppiceignore")

@@ -57,6 +57,33 @@ def like_git(*place):
             assert not wrong, (client[0], sorted(wrong)[:9])
         print(f"{len(files & ignored)} of {len(files)} files are left out, as by git")
         foreign_patterns(x)
+        whole_repositories(x)
+
+
+def whole_repositories(x):
+    """Checks --gitignore from a subfolder, with all sources of patterns, tracked files and an inner repository."""
+    (top := x.folder / "repository").mkdir()
+    rng = random.Random(first_seed())
+    (here := top / "below").mkdir()
+    for seed in range(int(os.environ.get("TREES", 20))):
+        make_random_tree(here / str(seed), rng, 3)
+    for file in here.rglob(".coppiceignore"):
+        file.unlink()
+    sources = {".gitignore": "ab\n/below/1*/a\n", ".git/info/exclude": "1/\n!b\n", "global": "b\n*.log\n"}
+    output(x, top, "sh", "-ec", 'git init; git config core.excludesFile "$PWD/global"; git init below/3')
+    for name, text in sources.items():
+        (top / name).write_text(text)
+    files = sorted(output(x, here, *LIST).stdout.splitlines())
+    tracked = rng.sample([y for y in files if not y.startswith("3/")], len(files) // 10)
+    output(x, here, "git", "--literal-pathspecs", "add", "--force", "--", *tracked)
+    wanted = {prefix + y for prefix in ("", "3/") for y in output(
+        x, here / prefix, *"git ls-files -zco --exclude-standard".split()).stdout.split("\0")} - {"", "3/"}
+    clients = ([x.binary, "run", "-f", "--gitignore", "--input=.", "--"],
+               [sys.executable, "-Bc", PYTHON.replace("input=", "gitignore=True, input=")])
+    for client in clients:
+        wrong = set(output(x, here, *client, *LIST).stdout.splitlines()) ^ wanted
+        assert not wrong, (client[0], sorted(wrong)[:9])
+        assert "git cannot run" in output(x, here, "env", "PATH=/none", *client, "true").stderr
 
 
 def foreign_patterns(x):

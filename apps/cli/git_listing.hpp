@@ -1,0 +1,42 @@
+// SPDX-FileCopyrightText: 2026 The Coppice contributors
+// SPDX-License-Identifier: BSD-3-Clause
+
+#pragma once
+
+#include <filesystem>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+
+namespace coppice {
+
+/// Asks git which files it ignores. Only git knows the tracked files, and all
+/// places where it finds patterns.
+class git_listing {
+public:
+  /// Returns true if git ignores *path*, and false if it tracks that file, or a
+  /// file in that folder, although a pattern matches it. Otherwise returns
+  /// `nullopt`, also for what is inside an ignored folder.
+  std::optional<bool> decide(const std::filesystem::path& path);
+
+  /// Returns a folder of a repository in which git could not run; empty if
+  /// there is none.
+  const std::string& failed_folder() const {
+    return failed_folder_;
+  }
+
+private:
+  /// Lists *folder* if it is in a repository, unless a listing includes it.
+  void include(const std::filesystem::path& folder);
+
+  void list(const std::filesystem::path& folder);
+
+  /// The real path of each folder that `decide` has seen.
+  std::map<std::filesystem::path, std::filesystem::path> real_folders_;
+  std::set<std::filesystem::path> listed_folders_;
+  std::map<std::filesystem::path, bool> decisions_;
+  std::string failed_folder_;
+};
+
+} // namespace coppice
