@@ -5,6 +5,7 @@
 #include "apps/render/render.hpp"
 #include "apps/render/render_usage.hpp"
 #include "apps/render/text.hpp"
+#include "config/slurm/job_variables.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/task/lost_time.hpp"
@@ -147,6 +148,9 @@ void add_outcome(page& out, const proto::Task& x) {
 void add_spec(page& out, const proto::TaskSpec& x) {
   if (x.has_exec())
     out.add("command", printable(exec_text(x.exec())));
+  if (auto& env = x.exec().env(); env.count(slurm::notes_variable) > 0)
+    for (auto& line : slurm::split_list(env.at(slurm::notes_variable), "\n"))
+      out.add("warning", printable(line));
   out.add("key", printable(x.idempotency_key()));
   // In a form that can be submitted again.
   out.add("spec", printable(to_json(x)));

@@ -65,7 +65,14 @@ received_signal next_signal(std::chrono::milliseconds timeout) {
             && await_signal(wanted, std::chrono::milliseconds{200}) != 0};
 }
 
-void signal_tree(pid_t root, int signal) {
+bool take_pending_signal(int number) {
+  sigset_t wanted;
+  sigemptyset(&wanted);
+  sigaddset(&wanted, number);
+  return await_signal(wanted, {}) != 0;
+}
+
+void signal_tree(pid_t root, int signal, const std::vector<pid_t>& spared) {
   namespace fs = std::filesystem;
   // Collect all pids first, because the children of a dead process are
   // reparented.
@@ -77,7 +84,8 @@ void signal_tree(pid_t root, int signal) {
          thread != fs::directory_iterator{}; thread.increment(why)) {
       std::ifstream children{thread->path() / "children"};
       for (pid_t child = 0; children >> child;)
-        all.push_back(child);
+        if (std::ranges::count(spared, child) == 0)
+          all.push_back(child);
     }
   }
   for (auto pid : all)
@@ -118,6 +126,9 @@ result<pid_t> start_program(const words& argv, const variables& environment,
 }
 
 result<unique_fd> open_output(const std::string& path, bool appends) {
+  std::error_code ignored; // Opening the file then fails with the same cause.
+  std::filesystem::create_directories(std::filesystem::path{path}.parent_path(),
+                                      ignored);
   // Several processes may write to it, so each write goes to the end.
   return open_stream(path,
                      O_WRONLY | O_CREAT | O_APPEND | (appends ? 0 : O_TRUNC));

@@ -31,15 +31,20 @@ struct received_signal {
 
 received_signal next_signal(std::chrono::milliseconds timeout);
 
-/// Sends a signal to a process and to all its descendants.
-void signal_tree(pid_t root, int signal);
+/// Returns whether the signal *number* is pending, and removes it.
+bool take_pending_signal(int number);
+
+/// Sends a signal to a process and to its descendants, except for *spared* and
+/// theirs.
+void signal_tree(pid_t root, int signal, const std::vector<pid_t>& spared = {});
 
 /// Starts a program, which is looked up in this process's PATH.
 /// @param streams Its descriptors 0 to 2; -1 inherits one.
 result<pid_t> start_program(const words& argv, const variables& environment,
                             const std::array<int, 3>& streams);
 
-/// Opens a file for the output of a job or step. `none` discards the output.
+/// Opens a file for the output of a job or step, and creates its folder. `none`
+/// discards the output.
 result<unique_fd> open_output(const std::string& path, bool appends);
 
 result<unique_fd> open_input(const std::string& path);

@@ -4,8 +4,10 @@
 #include "apps/commands/task/split_option.hpp"
 #include "apps/slurm/child_processes.hpp"
 #include "apps/slurm/job_query.hpp"
+#include "apps/slurm/resource_limits.hpp"
 #include "apps/slurm/step_registry.hpp"
 #include "apps/slurm/step_server.hpp"
+#include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/os/files.hpp"
@@ -35,6 +37,9 @@ using namespace std::chrono_literals;
 
 /// How much of a failed job's output goes into the log of its task.
 constexpr off_t output_end_bytes = 2'048;
+
+/// How long the wrapper waits for the signal that follows `whole_job_signal`.
+constexpr std::chrono::milliseconds whole_job_patience = 10s;
 
 /// Fetches the job's own task; gives up after *timeout*.
 std::optional<proto::Task> fetch_own_task(const std::string& id,
@@ -69,12 +74,15 @@ public:
     set_variables(id.value());
     auto argv = prepare_script();
     umask(static_cast<mode_t>(parse_number(get(umask_variable)).value_or(022)));
+    set_own_limits(get(limits_variable));
+    auto tmpdir_warning = prepare_tmpdir();
     auto served = argv ? serve_steps() : argv.error();
     if (served && rank() > 0)
       return await_stop();
     auto opened = served ? open_streams() : served.error();
     if (!opened)
       return opened.error();
+    write_fully(error_stream(), tmpdir_warning);
     argv.value().insert(argv.value().end(), args.begin() + 3, args.end());
     auto script = start_program(argv.value(), environment_,
                                 {input_.get(), output_.get(), errors_.get()});
@@ -90,6 +98,10 @@ private:
   /// Returns the value of the job's environment variable *name*.
   std::string get(std::string_view name) const {
     return value_in(environment_, name);
+  }
+
+  int error_stream() const {
+    return errors_ ? errors_.get() : STDERR_FILENO;
   }
 
   uint32_t rank() const {
@@ -117,8 +129,23 @@ private:
     own["SLURM_JOB_GID"] = std::to_string(getgid());
     own["SLURM_TASK_PID"] = std::to_string(getpid());
     own["PATH"] = (folder_ / "bin").string() + ':' + get("PATH");
+    if (std::error_code ignored;
+        std::filesystem::equivalent(get(pwd_variable), ".", ignored))
+      own["PWD"] = get(pwd_variable);
     own.merge(environment_);
     environment_ = std::move(own);
+  }
+
+  /// Creates the submitter's TMPDIR if this node does not have it. If that
+  /// fails, falls back to /tmp, and returns a line for the job's output.
+  std::string prepare_tmpdir() {
+    auto folder = get("TMPDIR");
+    mkdir(folder.c_str(), 0700);
+    if (access((folder + "/.").c_str(), W_OK | X_OK) == 0)
+      return {};
+    environment_["TMPDIR"] = "/tmp";
+    return "slurmstepd: error: Unable to use TMPDIR [" + folder
+           + "]; setting it to /tmp\n";
   }
 
   /// Writes the job script and the links for Slurm's commands, and returns the
@@ -135,6 +162,11 @@ private:
         !(out << text.value()).flush() || chmod(file.c_str(), 0700) != 0)
       return error{ec::system_failure, "cannot write " + file.string()};
     auto argv = interpreter_of(text.value());
+    // The profile may replace PATH, so the links are added after it has run.
+    if (starts_login_shell(argv))
+      argv.insert(
+        argv.end(),
+        {"-c", R"(PATH="$COPPICE_ATTEMPT_FOLDER/slurm/bin:$PATH"; . "$0")"});
     argv.push_back(file);
     return argv;
   }
@@ -185,23 +217,49 @@ private:
 
   /// Returns the wait status of the script.
   int await_script(pid_t script) {
+    auto is_for_all = false;
     for (auto status = 0;;) {
-      auto signal = next_signal(1h);
-      if (signal.is_stop)
+      auto signal = next_signal(is_for_all ? whole_job_patience : 1h);
+      if (signal.is_stop) {
         print_cancellation_notice();
-      else if (signal.number > step_signal_offset)
+      } else if (signal.number > step_signal_offset) {
         signal_steps(signal.number - step_signal_offset);
-      else if (signal.number != 0 && signal.number != SIGCHLD)
-        kill(script, signal.number);
+      } else if (signal.number == whole_job_signal) {
+        is_for_all = true;
+      } else if (signal.number == 0) {
+        if (std::exchange(is_for_all, false))
+          kill(script, whole_job_signal); // A user has sent just this signal.
+      } else if (signal.number != SIGCHLD) {
+        forward(script, signal.number,
+                std::exchange(is_for_all, false)
+                  || take_pending_signal(whole_job_signal));
+      }
       if (waitpid(script, &status, WNOHANG) == script)
         return status;
     }
   }
 
+  /// Sends a signal to the script, or once to each process of the job.
+  void forward(pid_t script, int signal, bool is_for_all) const {
+    auto steps = running_steps();
+    // The script may have replaced itself with `srun`.
+    auto is_step = std::ranges::count(steps, script) > 0;
+    if (is_for_all && !is_step)
+      signal_tree(script, signal, steps);
+    if (is_for_all)
+      signal_steps(signal);
+    else
+      kill(script, signal);
+  }
+
+  std::vector<pid_t> running_steps() const {
+    auto steps = step_registry::open_in(folder_);
+    return steps ? steps.value().running_steps() : std::vector<pid_t>{};
+  }
+
   void signal_steps(int signal) const {
-    if (auto steps = step_registry::open_in(folder_))
-      for (auto pid : steps.value().running_steps())
-        kill(pid, signal);
+    for (auto pid : running_steps())
+      kill(pid, step_signal_offset + signal);
   }
 
   void print_cancellation_notice() {
@@ -212,7 +270,7 @@ private:
       = fetch_own_task(get("COPPICE_TASK_ID"), 1s).value_or(proto::Task{});
     auto is_late
       = task.deadline_ms() != 0 && task.deadline_ms() / 1'000 <= now + 1;
-    write_fully(errors_ ? errors_.get() : STDERR_FILENO,
+    write_fully(error_stream(),
                 "slurmstepd: error: *** JOB " + get("SLURM_JOB_ID") + " ON "
                   + get("SLURMD_NODENAME") + " CANCELLED AT " + format_date(now)
                   + (is_late ? " DUE TO TIME LIMIT" : "") + " ***\n");

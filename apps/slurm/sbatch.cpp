@@ -5,10 +5,12 @@
 #include "apps/commands/task/follow_run.hpp"
 #include "apps/commands/task/split_option.hpp"
 #include "apps/slurm/job_query.hpp"
+#include "apps/slurm/resource_limits.hpp"
 #include "config/slurm/allocation.hpp"
 #include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_step.hpp"
+#include "config/slurm/job_variables.hpp"
 #include "planning/format_needs.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
@@ -29,6 +31,16 @@ namespace coppice::slurm {
 
 namespace {
 
+/// Returns the file that *name* means: in the current folder, or else in PATH.
+std::string find_script(const std::string& name) {
+  if (name.find('/') == name.npos && access(name.c_str(), F_OK) != 0)
+    for (auto& folder : split_list(value_in(own_environment(), "PATH"), ":"))
+      if (std::error_code ignored;
+          std::filesystem::is_regular_file(folder + '/' + name, ignored))
+        return folder + '/' + name;
+  return name;
+}
+
 result<job_script> read_job_script(const parsed_options& options) {
   auto& args = options.arguments;
   if (options.has("wrap") && !args.empty())
@@ -36,15 +48,15 @@ result<job_script> read_job_script(const parsed_options& options) {
                  "Script arguments not permitted with --wrap option"};
   if (options.has("wrap"))
     return job_script{"wrap", "#!/bin/sh\n" + options.text("wrap") + '\n', {}};
-  auto text = read_input("script", args.empty() ? "-" : args[0]);
+  auto file = args.empty() ? "-" : find_script(args[0]);
+  auto text = read_input("script", file);
   if (!text)
-    return error{ec::conflict,
-                 "Unable to open file " + (args.empty() ? "-" : args[0])};
+    return error{ec::conflict, "Unable to open file " + file};
   if (auto okay = check_script(text.value()); !okay)
     return okay.error();
   if (args.empty())
     return job_script{"sbatch", text.value(), {}};
-  return job_script{args[0], text.value(), {args.begin() + 1, args.end()}};
+  return job_script{file, text.value(), {args.begin() + 1, args.end()}, true};
 }
 
 result<words> find_task_ids(session& self, job_filter filter) {
@@ -83,6 +95,7 @@ result<submitter> describe_submitter(session& self) {
     folder,
     mask,
     own_environment(),
+    own_limits(),
     std::time(nullptr),
     make_idempotency_key(),
     [&self](const std::string& text) { return find_dependency(self, text); },
@@ -115,23 +128,13 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
   if (!okay)
     return error{ec::invalid_argument, "#COPPICE: " + okay.error().message};
   auto& exec = *spec.mutable_exec();
+  if (exec.limits().ByteSizeLong() > 0)
+    exec.mutable_env()->erase(limits_variable);
   for (auto& [name, value] : exec.env())
     exec.mutable_private_env()->erase(name);
   for (auto& name : exec.secrets())
     exec.mutable_private_env()->erase(name);
   return ok();
-}
-
-/// Warns if the folder for --output or --error is missing, because the job
-/// would then fail without any output.
-void warn_of_missing_folders(session& self, const parsed_options& options) {
-  const std::filesystem::path folder = options.text("chdir", ".");
-  for (auto* name : {"output", "error"})
-    if (auto parent = (folder / options.text(name)).parent_path();
-        parent.native().find('%') == std::string::npos
-        && access(parent.c_str(), F_OK) != 0)
-      return self.warn("the job will fail unless the folder "
-                       + in_quotes(parent.native()) + " exists when it starts");
 }
 
 /// Lists the nodes. A new leader learns their sizes only from their next
@@ -168,7 +171,12 @@ result<proto::TaskSpec> build_spec(session& self, const parsed_options& options,
   for (auto& warnings : {lines.warnings, job.value().warnings})
     for (auto& text : warnings)
       self.warn(text);
-  warn_of_missing_folders(self, options);
+  for (auto& text : isatty(STDERR_FILENO) != 0 ? job.value().notes : words{})
+    self.warn(text);
+  if (auto folder = options.text("chdir", ".");
+      access(folder.c_str(), F_OK) != 0)
+    self.warn("the job will fail unless the folder " + in_quotes(folder)
+              + " exists when it starts");
   return std::move(spec);
 }
 

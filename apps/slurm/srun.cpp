@@ -2,9 +2,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/slurm/child_processes.hpp"
+#include "apps/slurm/resource_limits.hpp"
 #include "apps/slurm/session.hpp"
 #include "apps/slurm/step_parts.hpp"
 #include "apps/slurm/step_registry.hpp"
+#include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_values.hpp"
 #include "config/slurm/job_variables.hpp"
 
@@ -69,7 +71,7 @@ public:
       plan_(std::move(plan)) {}
 
   /// @pre Signals are blocked.
-  command_result run(const step_part& part) {
+  int run(const step_part& part) {
     for (auto task : tasks_of_part(plan_, part.index))
       if (auto started
           = start_task(task, task_environment(options_, job_environment_, plan_,
@@ -133,18 +135,18 @@ private:
     auto input = input_of(task, values);
     auto output = input ? output_of(task, 1, values) : input.error();
     auto errors = output ? output_of(task, 2, values) : output.error();
+    if (!errors)
+      return errors.error();
     auto argv = options_.arguments;
-    // Slurm also looks for the program in the working folder.
-    if (std::error_code ignored;
-        argv[0].find('/') == std::string::npos
-        && std::filesystem::is_regular_file(argv[0], ignored)
-        && access(argv[0].c_str(), X_OK) == 0)
+    const std::array streams{input.value().get(), output.value().get(),
+                             errors.value().get()};
+    auto pid = start_program(argv, environment, streams);
+    // After PATH, Slurm looks for the program in the working folder.
+    if (!pid && argv[0].find('/') == std::string::npos
+        && access(argv[0].c_str(), X_OK) == 0) {
       argv[0] = "./" + argv[0];
-    auto pid = errors
-                 ? start_program(argv, environment,
-                                 {input.value().get(), output.value().get(),
-                                  errors.value().get()})
-                 : errors.error();
+      pid = start_program(argv, environment, streams);
+    }
     if (!pid)
       return pid.error();
     tasks_[pid.value()] = task;
@@ -160,15 +162,12 @@ private:
     auto began = std::chrono::steady_clock::now();
     auto is_late = false;
     while (!tasks_.empty()) {
-      auto signal = next_signal(1s);
-      if (signal.number != 0 && signal.number != SIGCHLD && !signal.is_stop)
-        signal_tasks(signal.number
-                     - (is_part_ && signal.number > step_signal_offset
-                          ? step_signal_offset
-                          : 0));
+      if (auto signal = next_signal(1s).number; signal > step_signal_offset)
+        signal_tasks(signal - step_signal_offset);
       auto overdue = std::chrono::steady_clock::now() - began
                      - std::chrono::seconds{plan_.time_limit};
-      if (plan_.time_limit > 0 && overdue > 0s && (!is_late || overdue > 30s)) {
+      if (plan_.time_limit > 0 && overdue > 0s
+          && (!is_late || overdue > kill_wait)) {
         if (!is_late)
           self_.report("error: *** STEP CANCELLED DUE TO TIME LIMIT ***");
         signal_tasks(std::exchange(is_late, true) ? SIGKILL : SIGTERM);
@@ -241,7 +240,8 @@ await_resources(session& self, const parsed_options& options,
 
 } // namespace
 
-command_result srun(session& self, const parsed_options& options) {
+command_result srun(session& self, const parsed_options& command_line) {
+  auto options = with_srun_variables(command_line, own_environment());
   if (options.arguments.empty())
     return error{ec::conflict, "No command given to execute."};
   if (job_folder().empty())
@@ -255,9 +255,11 @@ command_result srun(session& self, const parsed_options& options) {
                  "cannot enter " + folder + ": " + std::strerror(errno)};
   if (auto part = parse_step_part(value_in(own_environment(), part_variable))) {
     follow_parent();
+    set_own_limits(value_in(own_environment(), limits_variable));
     return step_runner{self, options, plan.value()}.run(*part);
   }
-  self.warn(plan.value().warning);
+  for (auto& text : plan.value().warnings)
+    self.warn(text);
   auto parts = await_resources(self, options, plan.value(), registry.value());
   block_signals();
   auto step = registry.value().add_step();
@@ -265,7 +267,9 @@ command_result srun(session& self, const parsed_options& options) {
     part.step = step;
   if (parts[0].ranks != std::vector{own_rank()})
     return run_parts(options, plan.value(), parts);
-  return step_runner{self, options, plan.value()}.run(parts[0]);
+  return run_local_part([&] {
+    return step_runner{self, options, plan.value()}.run(parts[0]);
+  });
 }
 
 } // namespace coppice::slurm

@@ -4,6 +4,7 @@
 #include "apps/slurm/step_parts.hpp"
 
 #include "apps/slurm/child_processes.hpp"
+#include "apps/slurm/resource_limits.hpp"
 #include "config/slurm/job_values.hpp"
 #include "config/slurm/job_variables.hpp"
 
@@ -12,6 +13,7 @@
 
 #include <algorithm>
 #include <csignal>
+#include <cstring>
 #include <filesystem>
 #include <set>
 #include <thread>
@@ -19,6 +21,36 @@
 namespace coppice::slurm {
 
 namespace {
+
+void signal_parts(const std::set<pid_t>& running, int signal) {
+  for (auto pid : running)
+    kill(pid, step_signal_offset + signal);
+}
+
+/// Passes signals on until all parts have ended, and returns the highest exit
+/// code. A SIGTERM that is meant for `srun` itself ends the step.
+int await_parts(std::set<pid_t> running, bool kills_on_failure) {
+  using clock = std::chrono::steady_clock;
+  auto code = 0;
+  auto kill_at = clock::time_point::max();
+  while (!running.empty()) {
+    auto [number, is_stop] = next_signal(std::chrono::seconds{1});
+    if (number > step_signal_offset)
+      signal_parts(running, number - step_signal_offset);
+    else if (number != 0 && number != SIGCHLD && number <= max_step_signal
+             && !is_stop)
+      signal_parts(running, number);
+    if (number == SIGTERM && !is_stop)
+      kill_at = std::min(kill_at, clock::now() + kill_wait);
+    auto status = 0;
+    for (pid_t pid = 0; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
+      if (running.erase(pid) > 0)
+        code = std::max(code, exit_code_of(status));
+    if (clock::now() >= kill_at || (kills_on_failure && code != 0))
+      signal_parts(running, SIGKILL);
+  }
+  return code;
+}
 
 class part_runner {
 public:
@@ -36,10 +68,11 @@ public:
     for (auto i = parts.begin(); okay && i != parts.end(); ++i)
       okay = start(*i);
     if (!okay)
-      signal_parts(SIGKILL);
+      signal_parts(running_, SIGKILL);
     if (!inputs_.empty())
       std::thread{copy_input, std::move(inputs_)}.detach();
-    auto code = await_parts();
+    auto code
+      = await_parts(running_, options_.text("kill-on-bad-exit", "0") != "0");
     return okay ? command_result{code} : okay.error();
   }
 
@@ -82,6 +115,10 @@ private:
     std::ranges::move(srun_arguments(options_), std::back_inserter(argv));
     auto environment = job_;
     environment[part_variable] = to_string(part);
+    words limits;
+    for (auto& [limit, value] : own_limits())
+      limits.push_back(limit + '=' + value);
+    environment[limits_variable] = join_list(limits);
     auto input = input_of(part);
     auto pid
       = input ? start_program(argv, environment, {input.value().get(), -1, -1})
@@ -90,29 +127,6 @@ private:
       return pid.error();
     running_.insert(pid.value());
     return ok();
-  }
-
-  void signal_parts(int signal) const {
-    for (auto pid : running_)
-      kill(pid, step_signal_offset + signal);
-  }
-
-  int await_parts() {
-    auto code = 0;
-    while (!running_.empty()) {
-      auto signal = next_signal(std::chrono::seconds{1});
-      if (signal.number != 0 && signal.number != SIGCHLD
-          && signal.number <= max_step_signal && !signal.is_stop)
-        signal_parts(signal.number);
-      auto status = 0;
-      for (pid_t pid = 0; (pid = waitpid(-1, &status, WNOHANG)) > 0;)
-        if (running_.erase(pid) > 0 && status != 0) {
-          code = std::max(code, exit_code_of(status));
-          if (options_.text("kill-on-bad-exit", "0") != "0")
-            signal_parts(SIGKILL);
-        }
-    }
-    return code;
   }
 
   parsed_options options_;
@@ -149,6 +163,18 @@ bool appends_output(const parsed_options& options, const variables& job) {
 command_result run_parts(const parsed_options& options, const step_plan& plan,
                          const std::vector<step_part>& parts) {
   return part_runner{options, plan}.run(parts);
+}
+
+command_result run_local_part(const std::function<int()>& run) {
+  auto parent = getpid();
+  auto child = fork();
+  if (child < 0)
+    return error{ec::system_failure,
+                 std::string{"cannot start the step: "} + std::strerror(errno)};
+  if (child > 0)
+    return await_parts({child}, false);
+  follow_parent();
+  _exit(getppid() == parent ? run() : 1);
 }
 
 void follow_parent() {

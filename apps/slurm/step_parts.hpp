@@ -1,9 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Steps that run on other nodes of their job. `srun` starts a process for each
-// node, which is another `srun`, or stands in for one. It sends them signal N
-// as `step_signal_offset + N`.
+// `srun` starts a process for each node of a step, which is another `srun`, or
+// stands in for one. It sends them signal N as `step_signal_offset + N`. They
+// kill their tasks if it dies.
 
 #pragma once
 
@@ -11,6 +11,7 @@
 #include "config/slurm/job_step.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <string_view>
 #include <vector>
 
@@ -29,6 +30,11 @@ bool appends_output(const parsed_options& options, const variables& job);
 /// @pre Signals are blocked.
 command_result run_parts(const parsed_options& options, const step_plan& plan,
                          const std::vector<step_part>& parts);
+
+/// Runs a step that has only this node: calls *run* in a child process, which
+/// keeps all streams.
+/// @pre Signals are blocked, and there is only one thread.
+command_result run_local_part(const std::function<int()>& run);
 
 /// Blocks all signals in the process for a part, and arranges that its tasks
 /// are killed if its parent dies.

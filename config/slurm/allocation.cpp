@@ -98,8 +98,10 @@ private:
     }
     out_.tasks
       = std::max(tasks, n["ntasks-per-gpu"] * out_.gpus.count * out_.nodes);
+    auto tasks_with_cpus
+      = options_.has("overcommit") ? 1 : tasks_in_block(out_.tasks, out_.nodes);
     auto slots = std::max<uint64_t>(
-      {uint64_t{tasks_in_block(out_.tasks, out_.nodes)} * n["cpus-per-task"],
+      {uint64_t{tasks_with_cpus} * n["cpus-per-task"],
        uint64_t{out_.gpus.count} * n["cpus-per-gpu"], n["mincpus"]});
     if (slots > 1'000)
       return not_available("a job can have at most 1000 CPUs on a node");
@@ -225,6 +227,8 @@ private:
     auto names = split_list(options_.text("partition"));
     auto has_partition
       = [](auto* x) { return !label_of(*x, "partition").empty(); };
+    if (!names.empty())
+      out_.partition = names[0];
     if (names.empty() || nodes_.empty())
       return ok();
     std::vector<words> alternatives;
@@ -233,13 +237,13 @@ private:
     if (auto chosen = require_any(alternatives); chosen < names.size())
       out_.partition = names[chosen];
     else if (std::ranges::count(names, default_partition) > 0)
-      return ok();
+      out_.partition = default_partition;
     else if (std::ranges::any_of(workers_, has_partition))
       return cannot_submit(
         "Invalid partition name specified: no suitable node has the label "
         + in_quotes(alternatives[0][0]));
     else
-      out_.warnings.push_back(
+      out_.notes.push_back(
         "--partition has no effect, because no node has a label such as "
         + in_quotes(alternatives[0][0]));
     return ok();

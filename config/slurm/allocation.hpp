@@ -32,6 +32,8 @@ struct allocation {
   std::string node;
   words excluded_nodes;
   words warnings;
+  /// See `translated_job::notes`.
+  words notes;
   /// The plan depends on memory or GPUs that a healthy worker has yet to
   /// report, as after a change of the leader.
   bool is_provisional = false;

@@ -17,19 +17,21 @@ const option_table& common_options() {
   static const option_table out{
     "begin|b= chdir|workdir|D= comment= constraint|C= cpus-per-gpu= "
     "cpus-per-task|c= dependency|d= error|e= exclude|x= exclusive? export= "
-    "gpus|G= gpus-per-node= gpus-per-task= gres= hold|H input|i= job-name|J= "
+    "gpu-bind= gpus|G= gpus-per-node= gpus-per-task= gres= hold|H input|i= "
+    "job-name|J= "
     "mail-type= mem= mem-per-cpu= mem-per-gpu= mincpus= nice? nodelist|w= "
     "nodes|N= ntasks|n= ntasks-per-gpu= ntasks-per-node|tasks-per-node= "
-    "open-mode= output|o= partition|p= quiet|Q signal= time|t= wckey=",
+    "open-mode= output|o= overcommit|O partition|p= propagate? quiet|Q signal= "
+    "time|t= wckey=",
     "account|A= acctg-freq= cluster-constraint= clusters|cluster|M= contiguous "
     "core-spec|S= cores-per-socket= cpu-freq= delay-boot= distribution|m= "
-    "extra-node-info|B= gpu-bind= gpu-freq= gres-flags= hint= licenses|L= "
+    "extra-node-info|B= gpu-freq= gres-flags= hint= licenses|L= "
     "mail-user= mcs-label= mem-bind= network= no-kill|k? ntasks-per-core= "
     "ntasks-per-socket= oversubscribe|s power= prefer= priority= profile= "
-    "propagate? qos|q= reservation= sockets-per-node= spread-job switches= "
+    "qos|q= reservation= sockets-per-node= spread-job switches= "
     "thread-spec= threads-per-core= time-min= tmp= use-min-nodes verbose|v",
     "bb= bbf= container= container-image= container-mounts= deadline= gid= "
-    "gpus-per-socket= nodefile|F= overcommit|O reboot uid="};
+    "gpus-per-socket= nodefile|F= reboot uid="};
   return out;
 }
 
@@ -46,6 +48,27 @@ constexpr std::pair<std::string_view, std::string_view> renamed_variables[]
      {"timelimit", "time"},
      {"mem-per-node", "mem"},
      {"debug", "verbose"}};
+
+/// The variables that give `srun` default options.
+constexpr std::pair<std::string_view, std::string_view> srun_variables[]
+  = {{"SLURM_EXACT", "exact"},
+     {"SLURM_KILL_BAD_EXIT", "kill-on-bad-exit"},
+     {"SLURM_LABELIO", "label"},
+     {"SLURM_OVERCOMMIT", "overcommit"},
+     {"SLURM_OVERLAP", "overlap"},
+     {"SLURM_GPU_BIND", "gpu-bind"},
+     {"SRUN_CPUS_PER_TASK", "cpus-per-task"}};
+
+/// Parses the value of a variable that stands for the option *name*. Returns
+/// no options if that is not possible.
+parsed_options option_in_variable(const std::string& name,
+                                  const std::string& value,
+                                  const option_table& table) {
+  auto parsed = parse_options({"--" + name + '=' + value}, table);
+  if (!parsed && value != "0" && lower_case(value) != "no")
+    parsed = parse_options({"--" + name}, table);
+  return parsed && parsed.value().has(name) ? parsed.value() : parsed_options{};
+}
 
 /// Splits the text after `#SBATCH` into words, handling quotes, escapes and
 /// comments. Returns `nullopt` if a quote is not closed.
@@ -82,12 +105,9 @@ parsed_options options_in_variables(const variables& environment) {
     for (auto [from, to] : renamed_variables)
       if (name == from)
         name = to;
-    auto parsed = parse_options({"--" + name + '=' + value}, sbatch_options());
-    if (!parsed && value != "0" && lower_case(value) != "no")
-      parsed = parse_options({"--" + name}, sbatch_options());
     // Users' scripts also define unrelated variables with this prefix.
-    if (parsed && parsed.value().has(name) && name != "wrap")
-      out.override_with(parsed.value());
+    if (name != "wrap")
+      out.override_with(option_in_variable(name, value, sbatch_options()));
   }
   return out;
 }
@@ -133,7 +153,8 @@ result<directives> read_directives(std::string_view script) {
     auto text
       = line.substr(std::min(line.find_first_not_of(" \t"), line.size()));
     has_seen_command |= !text.empty() && text[0] != '#';
-    auto mark = text.substr(0, text.find_first_of(" \t"));
+    auto mark = text.substr(
+      0, text.find_first_of(text.starts_with("#SBATCH") ? " \t-" : " \t"));
     auto* to = mark == "#SBATCH"    ? &out.sbatch
                : mark == "#COPPICE" ? &out.coppice
                                     : nullptr;
@@ -169,6 +190,9 @@ result<> check_script(std::string_view script) {
   if (script.find("\r\n") != script.npos)
     return refuse(
       "Batch script contains DOS line breaks instead of UNIX line breaks.");
+  if (script.find('\r') < script.find('\n'))
+    return refuse(
+      "Batch script has carriage returns instead of UNIX line breaks.");
   return ok();
 }
 
@@ -185,6 +209,30 @@ result<parsed_options> combine_options(const directives& script,
   add_layer(out.value(), options_in_variables(environment));
   add_layer(out.value(), command_line);
   return out;
+}
+
+parsed_options with_srun_variables(parsed_options command_line,
+                                   const variables& environment) {
+  for (auto [variable, name] : srun_variables)
+    if (auto value = value_in(environment, variable);
+        !value.empty() && !command_line.has(name))
+      command_line.override_with(
+        option_in_variable(std::string{name}, value, srun_options()));
+  return command_line;
+}
+
+bool starts_login_shell(const words& interpreter) {
+  static const auto shells = split_list("bash sh dash ksh zsh", " ");
+  auto is_shell = false;
+  for (auto& word : split_list(join_list(interpreter, " "), " \t")) {
+    if (is_shell && word.starts_with('-')
+        && (word.starts_with("--") ? word == "--login"
+                                   : word.find('l') != word.npos))
+      return true;
+    is_shell
+      |= std::ranges::count(shells, word.substr(word.rfind('/') + 1)) > 0;
+  }
+  return false;
 }
 
 } // namespace coppice::slurm

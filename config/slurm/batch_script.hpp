@@ -35,4 +35,12 @@ result<parsed_options> combine_options(const directives& script,
                                        const variables& environment,
                                        const parsed_options& command_line);
 
+/// Adds the options that variables such as SLURM_OVERLAP stand for.
+parsed_options with_srun_variables(parsed_options command_line,
+                                   const variables& environment);
+
+/// Returns whether the words of a `#!` line start a shell that reads the
+/// system's profile.
+bool starts_login_shell(const words& interpreter);
+
 } // namespace coppice::slurm

@@ -5,6 +5,7 @@
 
 #include "config/node/index_ranges.hpp"
 #include "config/slurm/allocation.hpp"
+#include "config/slurm/gpu_binding.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
@@ -13,6 +14,8 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/utf8.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include <algorithm>
 #include <filesystem>
@@ -39,9 +42,16 @@ public:
       who_(who),
       allocation_(std::move(resources)) {
     out_.warnings = allocation_.warnings;
-    if (auto text = describe_without_effect(options.without_effect);
-        !text.empty())
-      out_.warnings.push_back(std::move(text));
+    out_.notes = allocation_.notes;
+    words usual;
+    words others;
+    for (auto& x : options.without_effect)
+      (x == "account" || x == "qos" || x == "mail-user" ? usual : others)
+        .push_back(x);
+    if (!usual.empty())
+      out_.notes.push_back(describe_without_effect(usual));
+    if (!others.empty())
+      out_.warnings.push_back(describe_without_effect(others));
   }
 
   result<translated_job> translate() {
@@ -49,10 +59,12 @@ public:
     set_command();
     set_resources();
     set_resource_variables();
+    set_gpu_binding();
+    set_limits();
     for (auto step :
          {&self::set_files, &self::set_time_limit, &self::set_signal,
           &self::set_start, &self::set_dependencies, &self::set_policies,
-          &self::check_texts, &self::set_array})
+          &self::store_notes, &self::check_texts, &self::set_array})
       if (auto okay = (this->*step)(); !okay)
         return okay.error();
     export_variables();
@@ -106,6 +118,11 @@ private:
     set_if_given("SLURM_JOB_QOS", "qos");
     set_if_given("SLURM_WCKEY", "wckey");
     set_if_given(comment_variable, "comment");
+    if (script_.is_file)
+      set(script_variable, to_valid_utf8((here / script_.name).native()));
+    if (auto pwd = value_in(who_.environment, "PWD", who_.folder);
+        pwd != who_.folder && is_valid_utf8(pwd))
+      set(pwd_variable, pwd);
   }
 
   void set_resources() {
@@ -147,12 +164,36 @@ private:
           {"SLURM_GPUS_PER_NODE", "gpus-per-node"},
           {"SLURM_GPUS_PER_TASK", "gpus-per-task"}})
       set_if_given(name, option);
+    if (options_.has("overcommit"))
+      set("SLURM_OVERCOMMIT", "1");
     if (options_.has("mem"))
       set("SLURM_MEM_PER_NODE", x.ram_mib);
     for (auto [name, option] : {std::pair{"SLURM_MEM_PER_CPU", "mem-per-cpu"},
                                 {"SLURM_MEM_PER_GPU", "mem-per-gpu"}})
       if (auto mib = parse_memory(options_.text(option)))
         set(name, *mib);
+  }
+
+  void set_gpu_binding() {
+    if (options_.has("ntasks-per-gpu"))
+      set("SLURM_GPU_BIND", "single:" + options_.text("ntasks-per-gpu"));
+    set_if_given("SLURM_GPU_BIND", "gpu-bind");
+    if (auto text = warning_for_gpu_binding(options_.text("gpu-bind"));
+        !text.empty())
+      out_.warnings.push_back(std::move(text));
+  }
+
+  void set_limits() {
+    auto wanted = split_list(boost::to_upper_copy(options_.text("propagate")));
+    auto wants_all = wanted.empty() || std::erase(wanted, "ALL") > 0;
+    words limits;
+    for (auto& [name, value] : who_.limits)
+      if (std::erase(wanted, name) > 0 || wants_all)
+        limits.push_back(name + '=' + value);
+    set(limits_variable, join_list(limits));
+    if (std::erase(wanted, "NONE"); !wanted.empty())
+      out_.warnings.push_back("--propagate: there is no limit "
+                              + in_quotes(wanted[0]));
   }
 
   result<> set_files() {
@@ -175,6 +216,7 @@ private:
     // Set even without a limit, so that only workers that have the wrapper get
     // the task.
     spec().mutable_timeouts()->mutable_attempt()->set_seconds(*seconds);
+    spec().mutable_timeouts()->mutable_stop()->set_seconds(kill_wait.count());
     return ok();
   }
 
@@ -272,8 +314,8 @@ private:
     for (auto& type : options_.list("mail-type"))
       spec().set_notify(lower_case(type) != "none");
     if (spec().notify() && !options_.has("mail-user"))
-      out_.warnings.emplace_back("--mail-type sends no mail; the end of the "
-                                 "job is an event that a trigger can wait for");
+      out_.notes.emplace_back("--mail-type sends no mail; the end of the "
+                              "job is an event that a trigger can wait for");
     auto nice = options_.text("nice", "0");
     auto is_negative = nice.starts_with('-');
     auto amount
@@ -281,6 +323,12 @@ private:
     if (!amount)
       return invalid_option("nice");
     spec().set_priority(*amount == 0 ? 0 : is_negative ? 1 : -1);
+    return ok();
+  }
+
+  result<> store_notes() {
+    if (!out_.notes.empty())
+      set(notes_variable, join_list(out_.notes, "\n"));
     return ok();
   }
 
@@ -302,6 +350,9 @@ private:
                                    + std::to_string(allocation_.nodes)
                                    + "; submit them as separate jobs"};
     auto text = options_.text("array");
+    if (text.starts_with('[') && std::ranges::count(text, ']') == 1)
+      text.erase(text.find(']'), 1).erase(0, 1);
+    text = join_list(split_list(text));
     auto percent = text.find('%');
     auto indexes = parse_index_ranges(text.substr(0, percent), max_array_size);
     auto limit = parse_number(
@@ -317,7 +368,8 @@ private:
       spec().mutable_split()->add_items(std::to_string(index));
     spec().mutable_split()->set_keep_going(true);
     if (*limit > 0)
-      spec().add_pools("array-" + who_.unique_key.substr(0, 32) + ':'
+      spec().add_pools(std::string{array_pool_prefix}
+                       + who_.unique_key.substr(0, 32) + ':'
                        + std::to_string(*limit));
     auto step = text.find(':');
     set(array_variable, text);

@@ -20,6 +20,8 @@ struct submitter {
   std::string folder;
   uint32_t umask = 0;
   variables environment;
+  /// Soft resource limits, by names such as STACK.
+  variables limits;
   /// Unix time in seconds.
   int64_t now = 0;
   /// A unique string that becomes the job's idempotency key.
@@ -34,16 +36,25 @@ struct job_script {
   std::string name;
   std::string text;
   words arguments;
+  /// Whether *name* is the path of a file.
+  bool is_file = false;
 };
 
 struct translated_job {
   proto::TaskSpec spec;
   words warnings;
+  /// Warnings about options that sites put into every script: the account, the
+  /// partition, the QOS and mail. Tools that parse all output of `sbatch` must
+  /// not get them.
+  words notes;
 };
 
 /// The first word of the command of every Slurm job. Task lists use it to
 /// recognise such jobs.
 inline constexpr std::string_view job_mark = "sbatch";
+
+/// The pool that limits the running elements of an array begins with this.
+inline constexpr std::string_view array_pool_prefix = "array-";
 
 /// @returns `invalid_argument` for a wrong value, and `conflict` if the cluster
 ///          cannot run the job.

@@ -4,6 +4,7 @@
 #include "config/slurm/job_step.hpp"
 
 #include "config/slurm/allocation.hpp"
+#include "config/slurm/gpu_binding.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -23,7 +24,9 @@ constexpr auto step_options
 /// Options that apply to a new job, and not to a step.
 constexpr auto allocation_options
   = "begin comment constraint cpus-per-gpu dependency hold mail-type "
-    "mem mem-per-cpu mem-per-gpu mincpus nice ntasks-per-gpu partition signal "
+    "mem mem-per-cpu mem-per-gpu mincpus nice ntasks-per-gpu partition "
+    "propagate "
+    "signal "
     "wckey";
 
 std::string gpu_variable_name(const variables& job) {
@@ -139,6 +142,25 @@ result<> plan_gpus(parsed_options options, const variables& job,
   return ok();
 }
 
+/// Returns the GPUs that a task sees; `nullopt` if it keeps those of its job.
+std::optional<words> gpus_of_task(const parsed_options& options,
+                                  const step_plan& plan, const step_part& part,
+                                  uint32_t local_task) {
+  if (part.gpus.empty() && lower_case(options.text("gres")) == "none")
+    return words{};
+  auto gpus = part.gpus.empty() ? plan.job_gpus : words{};
+  for (auto i : part.gpus)
+    gpus.push_back(plan.job_gpus.at(i));
+  auto binding = plan.gpus_per_task > 0
+                   ? "per_task:" + std::to_string(plan.gpus_per_task)
+                   : "";
+  // A daemon of mpirun starts all tasks of its node.
+  if (!starts_mpi_daemons(options))
+    binding = options.text("gpu-bind", binding);
+  auto out = bind_gpus(binding, gpus, local_task).value_or(gpus);
+  return part.gpus.empty() && out == gpus ? std::nullopt : std::optional{out};
+}
+
 result<> check_step(const parsed_options& options, const variables& job,
                     const step_plan& x) {
   auto id = value_in(job, "SLURM_JOB_ID");
@@ -166,7 +188,9 @@ result<step_plan> plan_step(const parsed_options& options,
   if (auto okay = plan_tasks(options, job, out); !okay)
     return okay.error();
   auto block = tasks_in_block(out.tasks, out.nodes);
-  auto inherited = count_in_variable(job, "SLURM_CPUS_PER_TASK", 1);
+  auto inherited = options.has("exact")
+                     ? 1
+                     : count_in_variable(job, "SLURM_CPUS_PER_TASK", 1);
   auto each = parse_count_option(
     options, "cpus-per-task",
     uint64_t{inherited} * block <= out.job_cpus ? std::max(inherited, 1u) : 1);
@@ -175,7 +199,8 @@ result<step_plan> plan_step(const parsed_options& options,
     return each ? invalid_option("time") : each.error();
   out.cpus_per_task = each.value();
   out.cpus = static_cast<uint32_t>(
-    std::min<uint64_t>(uint64_t{each.value()} * block, UINT32_MAX));
+    std::min<uint64_t>(uint64_t{each.value()} * block,
+                       options.has("overcommit") ? out.job_cpus : UINT32_MAX));
   out.time_limit = *limit;
   auto ignored = options.without_effect;
   for (auto& name : split_list(allocation_options, " "))
@@ -184,7 +209,8 @@ result<step_plan> plan_step(const parsed_options& options,
   for (auto* name : {"exclude", "relative"})
     if (options.has(name) && hosts_of_job(job).size() < 2)
       ignored.emplace_back(name);
-  out.warning = describe_without_effect(ignored);
+  out.warnings = {describe_without_effect(ignored),
+                  warning_for_gpu_binding(options.text("gpu-bind"))};
   auto okay = plan_gpus(options, job, out);
   if (okay)
     okay = check_step(options, job, out);
@@ -196,10 +222,9 @@ variables task_environment(const parsed_options& options, const variables& job,
                            uint32_t task) {
   auto tasks = tasks_of_part(plan, part.index);
   auto local_task = task - tasks.front();
-  auto& gpus = part.gpus;
   auto out = exported_variables(options.text("export", "ALL"), job);
   for (auto& x : job)
-    if (is_set_for_each_job(x.first))
+    if (is_set_for_each_job(x.first) || x.first.starts_with("SLURM_"))
       out.insert(x);
   auto set = [&](std::string_view names, uint32_t value) {
     for (auto& name : split_list(names, " "))
@@ -236,12 +261,8 @@ variables task_environment(const parsed_options& options, const variables& job,
     out["MPIR_CVAR_PMI_VERSION"] = "1";
     out["PMIX_NAMESPACE"] = "start-MPI-programs-with-mpirun";
   }
-  words devices;
-  for (size_t i = 0; i < gpus.size(); ++i)
-    if (plan.gpus_per_task == 0 || i / plan.gpus_per_task == local_task)
-      devices.push_back(plan.job_gpus.at(gpus[i]));
-  if (!gpus.empty() || lower_case(options.text("gres")) == "none") {
-    out[gpu_variable_name(job)] = join_list(devices);
+  if (auto gpus = gpus_of_task(options, plan, part, local_task)) {
+    out[gpu_variable_name(job)] = join_list(*gpus);
     out.erase("HIP_VISIBLE_DEVICES");
   }
   return out;

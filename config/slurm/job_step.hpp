@@ -38,8 +38,8 @@ struct step_plan {
   bool overlaps = false;
   /// Time limit in seconds; 0 if there is none.
   int64_t time_limit = 0;
-  /// Warning about ignored options; empty if there is none.
-  std::string warning;
+  /// Warnings about ignored options; some may be empty.
+  words warnings;
 };
 
 /// What a step runs on one of its nodes.

@@ -200,6 +200,8 @@ std::optional<int64_t> parse_date(std::string_view text, int64_t now,
   if (word == "today" || word == "tomorrow")
     return parse_time_with_format("", "", now, word == "today" ? 0 : 1);
   word = value_in(named, word, word);
+  if (word.size() > 10 && word[4] == '-' && word[10] == ' ')
+    word[10] = 't';
   for (auto* format : {"%H:%M", "%H:%M:%S", "%I:%M %p", "%I%p"})
     if (auto time = parse_time_with_format(word, format, now, 0))
       return is_ahead && *time < now
@@ -255,6 +257,8 @@ std::optional<gpu_request> parse_gpus(std::string_view text) {
 std::optional<gpu_request> parse_gres(std::string_view text) {
   if (lower_case(text) == "none")
     return gpu_request{};
+  if (text.starts_with("gres:") || text.starts_with("gres/"))
+    text.remove_prefix(5);
   if (text == "gpu")
     return gpu_request{1};
   if (!text.starts_with("gpu:") || text.size() == 4)

@@ -37,15 +37,29 @@ bool has_private_tmpdir(const variables& xs) {
 } // namespace
 
 bool is_set_for_each_job(std::string_view name) {
-  for (auto* prefix : {"SLURM_", "SLURMD_", "COPPICE_", "PMI_"})
+  // Users and sites define other variables that begin with SLURM_.
+  static const auto of_slurm = split_list(
+    "CLUSTER_NAME CPUS_ON_NODE CPUS_PER_GPU CPUS_PER_TASK GPU_BIND GPUS "
+    "GPUS_ON_NODE GPUS_PER_NODE GPUS_PER_TASK GTIDS JOB_ACCOUNT "
+    "JOB_CPUS_PER_NODE JOB_DEPENDENCY JOB_GID JOB_GPUS JOB_ID JOB_NAME "
+    "JOB_NODELIST JOB_NUM_NODES JOB_PARTITION JOB_QOS JOB_UID JOB_USER JOBID "
+    "LAUNCH_NODE_IPADDR LOCALID MEM_PER_CPU MEM_PER_GPU MEM_PER_NODE NNODES "
+    "NODE_ALIASES NODEID NODELIST NPROCS NTASKS NTASKS_PER_NODE OVERCOMMIT "
+    "PRIO_PROCESS PROCID RESTART_COUNT STEPID SUBMIT_DIR SUBMIT_HOST TASK_PID "
+    "TASKS_PER_NODE TOPOLOGY_ADDR TOPOLOGY_ADDR_PATTERN WCKEY",
+    " ");
+  static const auto others
+    = split_list("CUDA_DEVICE_ORDER CUDA_VISIBLE_DEVICES ROCR_VISIBLE_DEVICES "
+                 "HIP_VISIBLE_DEVICES GPU_DEVICE_ORDINAL HOSTNAME PWD",
+                 " ");
+  for (auto* prefix :
+       {"SLURM_ARRAY_", "SLURM_STEP_", "SLURMD_", "COPPICE_", "PMI_"})
     if (name.starts_with(prefix))
       return true;
-  for (auto* x :
-       {"CUDA_VISIBLE_DEVICES", "ROCR_VISIBLE_DEVICES", "HIP_VISIBLE_DEVICES",
-        "GPU_DEVICE_ORDINAL", "HOSTNAME", "PWD"})
-    if (name == x)
-      return true;
-  return false;
+  constexpr std::string_view slurm_prefix = "SLURM_";
+  return name.starts_with(slurm_prefix)
+           ? std::ranges::count(of_slurm, name.substr(slurm_prefix.size())) > 0
+           : std::ranges::count(others, name) > 0;
 }
 
 variables exported_variables(std::string_view value,

@@ -6,6 +6,8 @@
 #include "config/slurm/option_parser.hpp"
 #include "runtime/task/task_id.hpp"
 
+#include <chrono>
+#include <csignal>
 #include <cstdint>
 
 // The environment variables of a Slurm job. The task's spec stores all settings
@@ -20,6 +22,14 @@ inline constexpr auto open_mode_variable = "COPPICE_SLURM_OPEN_MODE";
 inline constexpr auto umask_variable = "COPPICE_SLURM_UMASK";
 inline constexpr auto array_variable = "COPPICE_SLURM_ARRAY";
 inline constexpr auto comment_variable = "COPPICE_SLURM_COMMENT";
+/// The warnings that `sbatch` prints only on a terminal, one on each line.
+inline constexpr auto notes_variable = "COPPICE_SLURM_NOTES";
+/// The absolute path of the script, if it was submitted as a file.
+inline constexpr auto script_variable = "COPPICE_SLURM_SCRIPT";
+/// The submitter's PWD, if it leads through a symbolic link.
+inline constexpr auto pwd_variable = "COPPICE_SLURM_PWD";
+/// Soft resource limits, such as `STACK=8388608,NOFILE=1024`.
+inline constexpr auto limits_variable = "COPPICE_SLURM_LIMITS";
 inline constexpr auto uid_variable = "COPPICE_SLURM_UID";
 
 /// `scontrol requeue` changes this variable, because a task restarts only if
@@ -36,6 +46,13 @@ inline constexpr auto interface_variable = "COPPICE_SLURM_INTERFACE";
 /// signal `step_signal_offset + N` to the job's steps, as signal N.
 inline constexpr int step_signal_offset = 34;
 inline constexpr int max_step_signal = 30;
+
+/// If the wrapper gets this signal first, it forwards the next one to all
+/// processes of the job. By default, processes ignore it.
+inline constexpr int whole_job_signal = SIGURG;
+
+/// The time between SIGTERM and SIGKILL, which Slurm calls KillWait.
+inline constexpr std::chrono::seconds kill_wait{30};
 
 /// Returns whether Slurm or a worker sets a variable for each job.
 bool is_set_for_each_job(std::string_view name);

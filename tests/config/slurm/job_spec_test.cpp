@@ -4,6 +4,8 @@
 #include "config/slurm/job_spec.hpp"
 
 #include "config/slurm/batch_script.hpp"
+#include "config/slurm/job_step.hpp"
+#include "config/slurm/job_variables.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/spec_check.hpp"
 
@@ -123,10 +125,52 @@ CAF_TEST(an array keeps braces and limits its running elements) {
   CAF_CHECK(x.pools(0).ends_with(":2") && x.after_failure(0) == "1.1.7");
 }
 
-CAF_TEST(options without effect get one warning) {
-  auto warnings = translate("-A lab --qos=high").value().warnings;
-  CAF_REQUIRE(warnings.size() == 1);
-  CAF_CHECK(warnings[0].find("--qos") != std::string::npos);
+CAF_TEST(options without effect get one warning or note) {
+  auto job = translate("-A lab --qos=high --hint=x --mail-type=END").value();
+  CAF_CHECK(job.warnings == words{"--hint has no effect on Coppice"});
+  CAF_REQUIRE(job.notes.size() == 2);
+  CAF_CHECK(job.notes[0].starts_with("--account, --qos have"));
+  CAF_CHECK(job.spec.exec().env().at(notes_variable)
+            == join_list(job.notes, "\n"));
+}
+
+CAF_TEST(a job inherits no variable that describes the job that submits it) {
+  auto x = spec_of("-n4 -c2 -A a -q b --wckey=c --gpus-per-task=1 -G4 -O "
+                   "--gpu-bind=none --mem=1G -a 1-2 -d afterok:10000007");
+  variables job{x.exec().env().begin(), x.exec().env().end()};
+  job.merge(instance_variables({{1, 1, 1}, "host", 1}, job));
+  job["CUDA_VISIBLE_DEVICES"] = "0,1,2,3";
+  auto options = parse_options({"true"}, srun_options()).value();
+  job["SLURM_NTASKS"] = "1";
+  job = task_environment(options, job, plan_step(options, job).value(), {}, 0);
+  job["SLURM_TMPDIR"] = job["CUDA_DEVICE_ORDER"] = "own";
+  std::erase_if(job, [](auto& y) { return is_set_for_each_job(y.first); });
+  CAF_CHECK(job.erase("ENVIRONMENT") + job.erase("TMPDIR")
+              + job.erase("SLURM_TMPDIR")
+            == 3);
+  CAF_CHECK_EQUAL(job.empty() ? "" : job.begin()->first, "");
+}
+
+CAF_TEST(the chosen limits of the submitter are passed on) {
+  who.limits = {{"NOFILE", "9"}, {"STACK", "8"}};
+  auto limits = [&](const char* line) {
+    return spec_of(line).exec().env().at(limits_variable);
+  };
+  CAF_CHECK_EQUAL(limits("-c1"), "NOFILE=9,STACK=8");
+  CAF_CHECK_EQUAL(limits("--propagate=stack"), "STACK=8");
+  CAF_CHECK_EQUAL(limits("--propagate=NONE"), "");
+}
+
+CAF_TEST(only a shell with a login option is a login shell) {
+  for (auto* x : {"/bin/bash -l", "/bin/sh -le", "/bin/env -S zsh --login"})
+    CAF_CHECK(starts_login_shell(split_list(x, " ")));
+  for (auto* x : {"/bin/bash", "/bin/bash --noprofile", "/usr/bin/perl -l"})
+    CAF_CHECK(!starts_login_shell(split_list(x, " ")));
+}
+
+CAF_TEST(a script must have line feeds) {
+  CAF_CHECK(!check_script("#!/bin/sh\rtrue\r"));
+  CAF_CHECK(check_script("#!/bin/sh\nprintf 'a\rb'\n"));
 }
 
 CAF_TEST(what no node can do is refused) {
