@@ -3,7 +3,7 @@
 
 #include "apps/commands/attach/session.hpp"
 #include "apps/slurm/job_query.hpp"
-#include "config/slurm/job_tables.hpp"
+#include "apps/slurm/job_update.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/spec/idempotency_key.hpp"
@@ -22,10 +22,6 @@ namespace coppice::slurm {
 namespace {
 
 constexpr size_t ids_per_request = 1'000;
-
-error invalid_job() {
-  return {ec::not_found, "Invalid job id specified"};
-}
 
 std::vector<words> id_batches(const std::vector<job_record>& jobs) {
   words ids;
@@ -58,83 +54,31 @@ command_result cancel_jobs(session& self, const std::vector<job_record>& jobs) {
   return 0;
 }
 
+result<proto::Reply> send_signal(session& self, const job_record& job,
+                                 int signal) {
+  proto::AttachRequest request;
+  request.set_id(to_string(job.task));
+  request.mutable_signal()->set_name(std::to_string(signal));
+  return self.ask(session_envelope(std::move(request)));
+}
+
 command_result signal_jobs(session& self, const std::vector<job_record>& jobs,
                            int signal, const parsed_options& options) {
   auto is_for_steps = !options.has("batch") && !options.has("full");
   auto code = 0;
   for (auto& job : jobs) {
-    proto::AttachRequest request;
-    request.set_id(to_string(job.task));
-    request.mutable_signal()->set_name(
-      std::to_string(signal + (is_for_steps ? step_signal_offset : 0)));
-    request.mutable_signal()->set_to_group(options.has("full"));
-    if (auto sent = self.ask(session_envelope(std::move(request))); !sent) {
+    auto sent = options.has("full") ? send_signal(self, job, whole_job_signal)
+                                    : proto::Reply{};
+    if (sent)
+      sent = send_signal(self, job,
+                         signal + (is_for_steps ? step_signal_offset : 0));
+    if (!sent) {
       self.report("error: job " + job.fields.at("id") + ": "
                   + sent.error().message);
       code = 1;
     }
   }
   return code;
-}
-
-/// Finds the jobs that the user has named. Finding none is an error.
-result<std::vector<job_record>> find_named(session& self, const words& names,
-                                           job_filter filter) {
-  auto parsed = parse_job_names(names);
-  if (!parsed || parsed.value().empty())
-    return invalid_job();
-  filter.jobs = parsed.value();
-  auto jobs = find_jobs(self, filter);
-  if (jobs && jobs.value().empty())
-    return error{ec::not_found,
-                 filter.ended_since
-                   ? invalid_job().message
-                   : "Job has already finished, or its id is invalid"};
-  return jobs;
-}
-
-command_result show_jobs(session& self, const words& names, bool is_one_line) {
-  auto jobs = names.empty() ? find_jobs(self, {})
-                            : find_named(self, names, {.ended_since = 0});
-  if (!jobs && jobs.error().code == ec::not_found) {
-    std::cerr << "slurm_load_jobs error: " << jobs.error().message << '\n';
-    return 1;
-  }
-  if (auto added = jobs ? add_hosts(self, jobs.value()) : jobs.error(); !added)
-    return added.error();
-  for (auto& x : jobs.value())
-    std::cout << render_job_details(x, is_one_line);
-  if (jobs.value().empty())
-    std::cout << "No jobs in the system\n";
-  return 0;
-}
-
-command_result show(session& self, const words& args, bool is_one_line) {
-  auto entity = args.empty() ? "" : lower_case(args[0]);
-  words rest{args.begin() + (args.empty() ? 0 : 1), args.end()};
-  if (auto equals = entity.find('='); equals != entity.npos)
-    rest.push_back(entity.substr(equals + 1));
-  if (entity.starts_with("job"))
-    return show_jobs(self, rest, is_one_line);
-  if (entity == "config") {
-    std::cout << "ClusterName             = coppice\nJobRequeue              = "
-                 "1\nMaxArraySize            = "
-              << max_array_size << "\nMinJobAge               = 300 sec\n";
-    return 0;
-  }
-  if (!entity.starts_with("hostname") && !entity.starts_with("hostlist"))
-    return error{
-      ec::invalid_argument,
-      "Coppice can show job, hostnames, hostlist and config, but not "
-        + in_quotes(entity)};
-  auto hosts = expand_hosts(
-    rest.empty() ? value_in(own_environment(), "SLURM_JOB_NODELIST") : rest[0]);
-  if (!hosts || hosts->empty())
-    return error{ec::invalid_argument, "host list is empty or invalid"};
-  std::cout << (entity.starts_with("hostlist") ? compress_hosts(*hosts)
-                                               : join_list(*hosts, "\n"))
-            << '\n';
-  return 0;
 }
 
 command_result hold_jobs(session& self, const words& names, bool releases) {
@@ -204,54 +148,21 @@ command_result requeue_jobs(session& self, const words& names) {
   return 0;
 }
 
-command_result update_jobs(session& self, const words& args) {
-  variables given;
-  for (auto& word : args)
-    given[lower_case(word.substr(0, word.find('=')))]
-      = word.substr(word.find('=') + 1);
-  auto names = value_in(given, "jobid", value_in(given, "job"));
-  auto text = value_in(given, "timelimit");
-  for (const std::string sign : {"+", "-"})
-    if (given.contains("timelimit" + sign))
-      text = sign + given["timelimit" + sign];
-  if (given.size() != 2 || names.empty() || text.empty())
-    return error{ec::invalid_argument,
-                 "Coppice can update only JobId=JOB TimeLimit=TIME; 'coppice "
-                 "change' changes other options"};
-  auto sign = text[0] == '+' ? 1 : text[0] == '-' && text != "-1" ? -1 : 0;
-  auto time = parse_time_limit(text.substr(sign == 0 ? 0 : 1));
-  auto jobs = time ? find_named(self, {names}, {.keeps_arrays_whole = true})
-                   : error{ec::invalid_argument, "Invalid TimeLimit value"};
-  if (!jobs)
-    return jobs.error();
-  for (auto& job : jobs.value()) {
-    auto limit = sign == 0 ? *time : job.time_limit + sign * *time;
-    if (sign != 0 && (job.time_limit == 0 || limit <= 0))
-      return error{ec::invalid_argument, "Invalid TimeLimit value"};
-    proto::Request request;
-    request.mutable_change()->set_id(to_string(job.task));
-    auto& change = *request.mutable_change()->mutable_change();
-    request.mutable_change()->set_key(make_idempotency_key());
-    change.add_options("attempt_timeout");
-    change.mutable_values()->mutable_timeouts()->mutable_attempt()->set_seconds(
-      limit);
-    auto reply = self.ask(std::move(request));
-    if (!reply)
-      return reply.error();
-    for (auto& note : reply.value().change().notes())
-      self.report(note);
-  }
-  return 0;
+command_result ping(session& self) {
+  auto cluster = self.complete_nodes();
+  std::cout << "Slurmctld(primary) at coppice is " << (cluster ? "UP" : "DOWN")
+            << '\n';
+  return cluster ? command_result{0} : cluster.error();
 }
 
 } // namespace
 
 const option_table& scancel_options() {
   static const option_table out{
-    "batch|b full|f me name|jobname|n= nodelist|w= partition|p= quiet|Q "
-    "signal|s= states|state|t= user|u=",
+    "account|A= batch|b full|f me name|jobname|n= nodelist|w= partition|p= "
+    "qos|q= quiet|Q signal|s= states|state|t= user|u= wckey=",
     "clusters|cluster|M= ctld hurry|H verbose|v",
-    "account|A= interactive|i qos|q= reservation|R= wckey="};
+    "interactive|i reservation|R="};
   return out;
 }
 
@@ -272,7 +183,8 @@ command_result scancel(session& self, const parsed_options& options) {
   wanted.jobs = names.value();
   if (wanted.jobs.empty() && wanted.users.empty() && wanted.names.empty()
       && wanted.states.empty() && wanted.partitions.empty()
-      && wanted.nodes.empty())
+      && wanted.nodes.empty() && wanted.accounts.empty() && wanted.qos.empty()
+      && wanted.wckeys.empty())
     return error{ec::invalid_argument, "No job identification provided"};
   // A filter without a user must not let an operator cancel everybody's jobs.
   if (wanted.jobs.empty() && wanted.users.empty())
@@ -302,16 +214,24 @@ command_result scontrol(session& self, const parsed_options& options) {
   const words rest{args.begin() + (args.empty() ? 0 : 1), args.end()};
   self.warn(describe_without_effect(options.without_effect));
   if (verb == "show")
-    return show(self, rest, options.has("oneliner"));
+    return show_entity(self, rest, options);
+  if (verb == "write")
+    return write_batch_script(self, rest);
+  if (verb == "ping")
+    return ping(self);
+  if (verb == "version") {
+    std::cout << slurm_version << '\n';
+    return 0;
+  }
   if (verb == "hold" || verb == "uhold" || verb == "release")
     return hold_jobs(self, rest, verb == "release");
   if (verb == "requeue")
     return requeue_jobs(self, rest);
   if (verb == "update")
     return update_jobs(self, rest);
-  return error{
-    ec::invalid_argument,
-    "Coppice supports the commands show, hold, release, requeue and update"};
+  return error{ec::invalid_argument,
+               "Coppice supports the commands show, hold, release, requeue, "
+               "update, write, ping and version"};
 }
 
 } // namespace coppice::slurm

@@ -38,7 +38,10 @@ bool is_selected(const job_filter& filter, const job_record& x) {
          && (has(filter.users, "user") || has(filter.users, "owner")
              || has(filter.users, "uid"))
          && has(filter.names, "name") && has(filter.states, "state")
-         && has(filter.partitions, "partition")
+         && has(filter.partitions, "partition") && has(filter.wckeys, "wckey")
+         && matches_filter(filter.accounts,
+                           lower_case(value_in(x.fields, "account")))
+         && matches_filter(filter.qos, lower_case(value_in(x.fields, "qos")))
          && (filter.nodes.empty()
              || std::ranges::any_of(
                split_list(value_in(x.fields, "node")),
@@ -168,12 +171,16 @@ result<job_filter> read_filter(const parsed_options& options) {
                  .users = options.list("user"),
                  .names = options.list("name"),
                  .partitions = options.list("partition"),
-                 .nodes = *nodes};
+                 .nodes = *nodes,
+                 .accounts
+                 = split_list(lower_case(join_list(options.list("account")))),
+                 .qos = split_list(lower_case(join_list(options.list("qos")))),
+                 .wckeys = options.list("wckey")};
   if (options.has("me"))
     out.users.push_back(own_user());
   // An unset variable in a script must not select every job.
-  for (const std::string name :
-       {"user", "name", "partition", "nodelist", "states"})
+  for (const std::string name : {"user", "name", "partition", "nodelist",
+                                 "states", "account", "qos", "wckey"})
     if (options.has(name) && options.list(name).empty())
       return error{ec::invalid_argument, "--" + name + " is empty"};
   for (auto& name : options.list("states")) {
@@ -202,6 +209,14 @@ result<std::vector<proto::Task>> get_tasks(session& self, const words& ids) {
         return error{ec::conflict, item.error().message()};
   }
   return out;
+}
+
+result<proto::Task> get_task_of(session& self, const job_record& job) {
+  auto tasks = get_tasks(self, {to_string(job.task)});
+  if (!tasks || tasks.value().empty())
+    return tasks ? error{ec::not_found, "Invalid job id specified"}
+                 : tasks.error();
+  return std::move(tasks.value()[0]);
 }
 
 result<std::vector<job_record>> find_jobs(session& self,
@@ -233,6 +248,22 @@ result<std::vector<job_record>> find_jobs(session& self,
         out.push_back(std::move(record));
   }
   return out;
+}
+
+result<std::vector<job_record>> find_named(session& self, const words& names,
+                                           job_filter filter) {
+  const error invalid_job{ec::not_found, "Invalid job id specified"};
+  auto parsed = parse_job_names(names);
+  if (!parsed || parsed.value().empty())
+    return invalid_job;
+  filter.jobs = parsed.value();
+  auto jobs = find_jobs(self, filter);
+  if (!jobs || !jobs.value().empty())
+    return jobs;
+  return filter.ended_since
+           ? invalid_job
+           : error{ec::not_found,
+                   "Job has already finished, or its id is invalid"};
 }
 
 result<> add_hosts(session& self, std::vector<job_record>& jobs) {

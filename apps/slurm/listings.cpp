@@ -2,12 +2,16 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/slurm/job_query.hpp"
+#include "config/slurm/accounting_table.hpp"
 #include "config/slurm/job_tables.hpp"
 #include "config/slurm/node_table.hpp"
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <ctime>
 #include <iostream>
+#include <set>
 
 // The commands squeue, sacct and sinfo.
 
@@ -35,27 +39,64 @@ parsed_options with_default(parsed_options options, const char* variable,
   return options;
 }
 
-} // namespace
-
-const option_table& squeue_options() {
-  static const option_table out{
-    "all|a array|r format|o= Format|O= jobs|j= local long|l me name|n= "
-    "nodelist|nodes|w= noheader|h partition|p= sort|S= start states|t= "
-    "user|users|u=",
-    "clusters|cluster|M= federation hide noconvert verbose|v",
-    "account|A= iterate|i= json licenses|L= qos|q= reservation|R= "
-    "steps|s? yaml"};
+/// Adds the step `batch` after each job that has started. A job that *options*
+/// name only as JOB.batch is left out itself.
+std::vector<job_record> with_batch_steps(const std::vector<job_record>& jobs,
+                                         const parsed_options& options) {
+  auto list = options.list("jobs");
+  const std::set<std::string> named{list.begin(), list.end()};
+  std::vector<job_record> out;
+  for (auto& x : jobs) {
+    auto is_named = [&](const char* step) {
+      return std::ranges::any_of(
+        std::array{"id", "rawid", "arrayjobid"},
+        [&](auto* key) { return named.contains(x.fields.at(key) + step); });
+    };
+    if (is_named("") || !is_named(".batch") || options.has("allocations"))
+      out.push_back(x);
+    if (x.started != 0 && !options.has("allocations"))
+      out.push_back(batch_step_of(x));
+  }
   return out;
 }
 
-command_result squeue(session& self, const parsed_options& options) {
+} // namespace
+
+parsed_options add_time_format(const session& self, parsed_options options) {
+  auto format = value_in(own_environment(), "SLURM_TIME_FORMAT", "standard");
+  if (format.find('%') != format.npos)
+    options.given.emplace_back(time_format_option, format);
+  else if (!format.empty() && format != "standard"
+           && isatty(STDERR_FILENO) != 0)
+    self.warn(
+      "SLURM_TIME_FORMAT is ignored unless it is a format for strftime");
+  return options;
+}
+
+const option_table& squeue_options() {
+  static const option_table out{
+    "account|accounts|A= all|a array|r format|o= Format|O= jobs|j= local "
+    "long|l "
+    "me name|n= nodelist|nodes|w= noheader|h partition|p= qos|q= sort|S= start "
+    "states|t= steps|s? user|users|u=",
+    "clusters|cluster|M= federation hide noconvert verbose|v",
+    "iterate|i= json licenses|L= reservation|R= yaml"};
+  return out;
+}
+
+command_result squeue(session& self, const parsed_options& command_line) {
+  auto options = add_time_format(self, command_line);
+  if (options.has("steps"))
+    options.given.emplace_back("jobs", options.text("steps"));
   auto filter = read_filter(options);
   if (!filter)
     return filter.error();
   self.warn(describe_without_effect(options.without_effect));
   auto& wanted = filter.value();
   wanted.expands_arrays = options.has("array");
-  if (options.has("states"))
+  if (options.has("steps"))
+    wanted.states = {"RUNNING"};
+  else if (options.has("states"))
     wanted.ended_since = std::time(nullptr) - min_job_age;
   else if (options.has("start"))
     wanted.states = {"PENDING"};
@@ -74,7 +115,7 @@ command_result squeue(session& self, const parsed_options& options) {
   auto shown = with_default(options, "SQUEUE_FORMAT",
                             {"format", "Format", "long", "start"});
   auto shows_host = shown.text("format").find('B') != std::string::npos
-                    || shown.has("Format");
+                    || shown.text("format") == "%all" || shown.has("Format");
   if (auto added = !jobs        ? jobs.error()
                    : shows_host ? add_hosts(self, jobs.value())
                                 : result<>{ok()};
@@ -90,16 +131,19 @@ command_result squeue(session& self, const parsed_options& options) {
 
 const option_table& sacct_options() {
   static const option_table out{
-    "allclusters|L allocations|X allusers|a array brief|b clusters|cluster|M= "
-    "delimiter= endtime|E= format|fields|o= jobs|j= local name= nodelist|N= "
-    "noheader|n parsable|p parsable2|P partition|r= starttime|S= "
-    "states|state|s= user|uid|u=",
+    "account|accounts|A= allclusters|L allocations|X allusers|a array brief|b "
+    "clusters|cluster|M= delimiter= endtime|E= format|fields|o= helpformat|e "
+    "jobs|j= local long|l name= nodelist|N= noheader|n parsable|p parsable2|P "
+    "partition|r= qos|q= starttime|S= states|state|s= user|uid|u= "
+    "wckey|wckeys|W=",
     "duplicates|D noconvert truncate|T units= verbose|v",
-    "accounts|A= batch-script|B env-vars json long|l qos|q= wckeys|W= yaml"};
+    "batch-script|B env-vars json yaml"};
   return out;
 }
 
 command_result sacct(session& self, const parsed_options& options) {
+  if (options.has("helpformat"))
+    return print_table(join_list(accounting_field_names(), "\n") + '\n');
   auto filter = read_filter(options);
   if (!filter)
     return filter.error();
@@ -112,6 +156,10 @@ command_result sacct(session& self, const parsed_options& options) {
                  "Invalid time specification: "
                    + options.text(begin ? "endtime" : "starttime")};
   self.warn(describe_without_effect(options.without_effect));
+  if (std::ranges::any_of(options.list("jobs"), [](auto& x) {
+        return x.find('.') != x.npos && !x.ends_with(".batch");
+      }))
+    self.warn("the steps of srun are not recorded, so their job is shown");
   wanted.ended_since
     = wanted.jobs.empty() || options.has("starttime") ? *begin : 0;
   wanted.expands_arrays = options.has("array");
@@ -124,15 +172,19 @@ command_result sacct(session& self, const parsed_options& options) {
   if (*end < now)
     std::erase_if(jobs.value(), [&](auto& x) { return x.submitted > *end; });
   return print_table(render_accounting(
-    jobs.value(), with_default(options, "SACCT_FORMAT", {"format", "brief"})));
+    with_batch_steps(jobs.value(), options),
+    with_default(add_time_format(self, options), "SACCT_FORMAT",
+                 {"format", "brief", "long"})));
 }
 
 const option_table& sinfo_options() {
   static const option_table out{
-    "all|a exact|e format|o= Format|O= local long|l Node|N nodes|n= noheader|h "
-    "partition|p= sort|S= states|t= summarize|s",
+    "all|a dead|d exact|e format|o= Format|O= list-reasons|R local long|l "
+    "Node|N "
+    "nodes|n= noheader|h partition|p= responding|r sort|S= states|t= "
+    "summarize|s",
     "clusters|cluster|M= federation hide noconvert verbose|v",
-    "dead|d iterate|i= json list-reasons|R reservation|T responding|r yaml"};
+    "iterate|i= json reservation|T yaml"};
   return out;
 }
 
@@ -142,8 +194,9 @@ command_result sinfo(session& self, const parsed_options& options) {
   if (!cluster)
     return cluster.error();
   return print_table(render_partitions(
-    cluster.value(), with_default(options, "SINFO_FORMAT",
-                                  {"format", "Format", "long", "summarize"})));
+    cluster.value(),
+    with_default(options, "SINFO_FORMAT",
+                 {"format", "Format", "long", "summarize", "list-reasons"})));
 }
 
 } // namespace coppice::slurm

@@ -64,6 +64,12 @@ inline constexpr auto requeue_mark = "requeue";
 /// Creates links to this program in *folder*, one for each of *names*.
 result<> create_links(const std::filesystem::path& folder, const words& names);
 
+/// The version whose behaviour the commands follow. Tools parse this.
+inline constexpr auto slurm_version = "slurm 22.05.8";
+
+/// Adds the format of dates in SLURM_TIME_FORMAT to *options*.
+parsed_options add_time_format(const session& self, parsed_options options);
+
 words command_names();
 
 const option_table& squeue_options();
@@ -79,6 +85,12 @@ command_result sacct(session& self, const parsed_options& options);
 command_result sinfo(session& self, const parsed_options& options);
 command_result scancel(session& self, const parsed_options& options);
 command_result scontrol(session& self, const parsed_options& options);
+
+/// The subcommands of `scontrol` that only read.
+/// @param args The words after the subcommand.
+command_result show_entity(session& self, const words& args,
+                           const parsed_options& options);
+command_result write_batch_script(session& self, const words& args);
 
 /// Runs `srun` outside of a job: submits one, and follows it.
 command_result srun_as_job(session& self, const parsed_options& options);

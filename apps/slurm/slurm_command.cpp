@@ -14,9 +14,6 @@ namespace coppice::slurm {
 
 namespace {
 
-/// The version whose behaviour the commands follow. Tools parse this.
-constexpr auto slurm_version = "slurm 22.05.8";
-
 constexpr auto slurm_help
   = "coppice slurm - run Slurm's commands on this cluster\n"
     "\n"
@@ -50,9 +47,10 @@ constexpr slurm_command slurm_commands[] = {
   {"sinfo", "", sinfo_options, sinfo},
   {"scancel", "[JOB...]", scancel_options, scancel},
   {"scontrol",
-   "COMMAND\n\nCommands: show job [JOB], show hostnames [LIST], show hostlist "
-   "LIST,\nshow config, hold JOB, release JOB, requeue JOB, update JobId=JOB "
-   "TimeLimit=TIME",
+   "COMMAND\n\nCommands: show job|node|partition [NAME], show hostnames "
+   "[LIST],\nshow hostlist LIST, show config, hold JOB, release JOB, requeue "
+   "JOB,\nupdate JobId=JOB TimeLimit=TIME|Name=NAME|ArrayTaskThrottle=N,\n"
+   "write batch_script JOB [FILE], ping, version",
    scontrol_options, scontrol},
 };
 

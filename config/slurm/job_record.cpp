@@ -90,6 +90,13 @@ std::string exit_code_of(const proto::Task& x, const std::string& state) {
            : std::to_string(std::max(x.exit_status(), 1)) + ":0";
 }
 
+/// Converts STATUS:SIGNAL to the number that `wait` would return.
+std::string wait_status_of(const std::string& exit_code) {
+  auto parts = split_list(exit_code, ":");
+  return std::to_string(parse_number(parts.front()).value_or(0) * 256
+                        + parse_number(parts.back()).value_or(0));
+}
+
 std::string describe_dependencies(const proto::Task& x) {
   words out;
   for (auto& y : x.dependencies())
@@ -146,8 +153,14 @@ void add_times(const proto::Task& x, int64_t now, job_record& out) {
   auto cpu_seconds = elapsed * std::max(x.spec().weight(), 1u)
                      * std::max(x.spec().exec().nodes(), 1u);
   auto nodes = join_list(nodes_of(x, last));
+  // The end of a wait for dependencies or for a release is not recorded.
+  auto is_delayed = x.spec().paused() || x.spec().after_size() > 0
+                    || x.spec().after_any_size() > 0
+                    || x.spec().after_failure_size() > 0;
+  auto eligible = std::max(out.submitted, x.spec().not_before().seconds());
   out.fields.merge(variables{
     {"submit", date(out.submitted, "")},
+    {"eligible", date(is_delayed ? 0 : eligible, "")},
     {"start", date(out.started, "Unknown")},
     {"end", date(out.ended, "Unknown")},
     {"starttime", date(out.started, "N/A")},
@@ -213,13 +226,15 @@ void add_files(const proto::TaskSpec& x, variables env, job_record& out) {
     return (folder / fill_file_pattern(pattern, values)).string();
   };
   auto output = value_in(env, output_variable);
-  out.fields.merge(variables{
-    {"workdir", folder},
-    {"stdout", path(output)},
-    {"stderr", path(value_in(env, error_variable, output))},
-    {"stdin", path(value_in(env, input_variable, "/dev/null"))},
-    {"command",
-     x.exec().argv_size() > 1 ? plain_text(x, x.exec().argv(1)) : ""}});
+  out.fields.merge(
+    variables{{"workdir", folder},
+              {"stdout", path(output)},
+              {"stderr", path(value_in(env, error_variable, output))},
+              {"stdin", path(value_in(env, input_variable, "/dev/null"))},
+              {"command", value_in(env, script_variable,
+                                   x.exec().argv_size() > 1
+                                     ? plain_text(x, x.exec().argv(1))
+                                     : "")}});
 }
 
 /// @param index The index of an array element, a list of indexes in brackets,
@@ -251,6 +266,8 @@ job_record describe(const proto::Task& x, const task_id& array,
        {"owner", x.owner().substr(0, x.owner().find('?'))},
        {"uid", value_in(env, uid_variable)},
        {"partition", value_in(env, "SLURM_JOB_PARTITION")},
+       {"account", value_in(env, "SLURM_JOB_ACCOUNT")},
+       {"qos", value_in(env, "SLURM_JOB_QOS")},
        {"comment", value_in(env, comment_variable)},
        {"wckey", value_in(env, "SLURM_WCKEY")},
        {"cluster", "coppice"},
@@ -262,6 +279,7 @@ job_record describe(const proto::Task& x, const task_id& array,
                              : "CANCELLED"},
        {"reason", slurm_reason_of(x, out.state)},
        {"exitcode", exit_code_of(x, out.state)},
+       {"waitstatus", wait_status_of(exit_code_of(x, out.state))},
        {"dependency", describe_dependencies(x)},
        {"restarts",
         std::to_string(has_ended(x.state()) && runs > 0 ? runs - 1 : runs)}};
@@ -328,8 +346,10 @@ describe_array(const proto::Task& job,
   if (!id || indexes.empty())
     return {};
   auto array = id.value();
-  auto& text = job.spec().exec().env().at(array_variable);
-  auto limit = text.substr(std::min(text.find('%'), text.size()));
+  std::string limit;
+  for (auto& pool : job.spec().pools())
+    if (pool.starts_with(array_pool_prefix))
+      limit = '%' + pool.substr(pool.rfind(':') + 1);
   auto is_throttled
     = limit.size() > 1
       && job.pieces().running() >= parse_number(limit.substr(1));
@@ -373,8 +393,9 @@ job_record batch_step_of(job_record x) {
   auto& fields = x.fields;
   for (auto* name : {"id", "rawid"})
     fields[name] += ".batch";
-  for (auto* name : {"user", "uid", "partition", "timelimit", "timelimitraw",
-                     "memory", "workdir", "comment", "reason", "wckey"})
+  for (auto* name :
+       {"user", "uid", "partition", "timelimit", "timelimitraw", "memory",
+        "workdir", "comment", "reason", "wckey", "qos", "priority"})
     fields.erase(name);
   fields["name"] = "batch";
   fields["maxrss"] = x.ended != 0 ? fields["peakmemory"] : "";

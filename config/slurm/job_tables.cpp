@@ -3,8 +3,8 @@
 
 #include "config/slurm/job_tables.hpp"
 
+#include "config/slurm/job_values.hpp"
 #include "config/slurm/listing.hpp"
-#include "runtime/fill/placeholders.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -52,69 +52,56 @@ constexpr listing_field queue_fields[] = {
   {'o', "Command",       "COMMAND",          "command"},
   {'Z', "WorkDir",       "WORK_DIR",         "workdir"},
   {'w', "WCKey",         "WCKEY",            "wckey"},
-  {'a', "Account",       "ACCOUNT",          "null"},
-  {'q', "QOS",           "QOS",              "null"},
+  {'a', "Account",       "ACCOUNT",          "account"},
+  {'q', "QOS",           "QOS",              "qos"},
   {'v', "Reservation",   "RESERVATION",      "null"},
   {0,   "StdOut",        "STDOUT",           "stdout"},
   {0,   "StdErr",        "STDERR",           "stderr"},
   {0,   "RestartCnt",    "RESTART_COUNT",    "restarts"},
+  {0,   "StdIn",         "STDIN",            "stdin"},
+  {0,   "Gres",          "TRES_PER_NODE",    "gres"},
+  {0,   "exit_code",     "EXIT_CODE",        "waitstatus"},
+  {0,   "EligibleTime",  "ELIGIBLE_TIME",    "eligible"},
+  {0,   "Cluster",       "CLUSTER",          "cluster"},
+  {0,   "cpus-per-task", "CPUS_PER_TASK",    "cpuspertask"},
+  {0,   "Requeue",       "REQUEUE",          "requeue"},
+  {0,   "StepID",        "STEPID",           "id"},
+  {0,   "StepName",      "NAME",             "name"},
+  {0,   "StepState",     "STATE",            "state"},
+  {'d', "MinTmpDisk",    "MIN_TMP_DISK",     ""},
+  {'f', "Feature",       "FEATURES",         ""},
+  {'g', "GroupName",     "GROUP",            ""},
+  {'G', "GroupID",       "GROUP",            ""},
+  {'h', "OverSubscribe", "OVER_SUBSCRIBE",   ""},
+  {'H', "Sockets",       "SOCKETS_PER_NODE", ""},
+  {'I', "Cores",         "CORES_PER_SOCKET", ""},
+  {'J', "Threads",       "THREADS_PER_CORE", ""},
+  {'n', "ReqNodes",      "REQ_NODES",        ""},
+  {'O', "Contiguous",    "CONTIGUOUS",       ""},
+  {'s', "SelectJobInfo", "",                 ""},
+  {'W', "Licenses",      "LICENSES",         ""},
+  {'x', "ExcNodes",      "EXC_NODES",        ""},
+  {'X', "CoreSpec",      "CORE_SPEC",        ""},
+  {'y', "Nice",          "NICE",             ""},
+  {'z', "SCT",           "S:C:T",            ""},
 };
 
-struct accounting_field {
-  std::string_view name;
-  /// Key in `job_record::fields`; empty if Coppice does not record the value.
-  std::string_view key;
-  /// Default column width; negative for a left-aligned column.
-  int width = 0;
-};
-
-constexpr accounting_field accounting_fields[] = {
-  {"JobID",        "id",              -12},
-  {"JobIDRaw",     "rawid",           -12},
-  {"JobName",      "name",            10},
-  {"Partition",    "partition",       10},
-  {"Account",      "",                10},
-  {"AllocCPUS",    "alloccpus",       10},
-  {"AllocNodes",   "nodes",           10},
-  {"AllocTRES",    "alloctres",       10},
-  {"Cluster",      "cluster",         10},
-  {"Comment",      "comment",         14},
-  {"CPUTime",      "cputime",         10},
-  {"CPUTimeRAW",   "cputimeraw",      10},
-  {"Elapsed",      "elapsed",         10},
-  {"ElapsedRaw",   "elapsedraw",      10},
-  {"End",          "end",             19},
-  {"ExitCode",     "exitcode",        8},
-  {"MaxRSS",       "maxrss",          10},
-  {"NCPUS",        "cpus",            10},
-  {"NNodes",       "nodes",           8},
-  {"NodeList",     "nodelist",        15},
-  {"NTasks",       "steptasks",       8},
-  {"QOS",          "",                10},
-  {"Reason",       "reason",          22},
-  {"ReqCPUS",      "cpus",            8},
-  {"ReqMem",       "memory",          10},
-  {"ReqNodes",     "nodes",           8},
-  {"ReqTRES",      "tres",            10},
-  {"Start",        "start",           19},
-  {"State",        "accountingstate", 10},
-  {"Submit",       "submit",          19},
-  {"Timelimit",    "timelimit",       10},
-  {"TimelimitRaw", "timelimitraw",    10},
-  {"TotalCPU",     "totalcpu",        10},
-  {"UID",          "uid",             6},
-  {"User",         "user",            9},
-  {"WCKey",        "wckey",           10},
-  {"WorkDir",      "workdir",         20},
-  {"AveRSS",       "",                10},
-  {"AveCPU",       "",                10},
-  {"MaxVMSize",    "",                10},
-};
 // clang-format on
 
-constexpr std::string_view job_details[] = {
+constexpr auto empty_queue_fields
+  = "AccrueTime admin_comment AllocNodes AllocSID AssocID BatchFlag "
+    "BoardsPerNode BurstBuffer BurstBufferState ClusterFeature Container "
+    "CPUFreq cpus-per-tres Deadline DelayBoot DerivedEC HetJobID HetJobIDSet "
+    "HetJobOffset LastSchedEval MaxCPUs MaxNodes MCSLabel mem-per-tres MinTime "
+    "Network Nodes NTPerBoard NTPerCore NTPerNode NTPerSocket Origin OriginRaw "
+    "PendingTime PreemptTime Prefer Profile Reboot ReqSwitch ResizeTime "
+    "ResvPort SiblingsActive SiblingsActiveRaw SiblingsViable "
+    "SiblingsViableRaw SPerBoard system_comment tres-bind tres-freq "
+    "tres-per-job tres-per-socket tres-per-step tres-per-task Wait4Switch";
+
+constexpr const char* job_details[] = {
   "UserId={{user}}({{uid}})",
-  "Priority={{priority}} Nice=0 Account=(null) QOS=(null)",
+  "Priority={{priority}} Nice=0 Account={{account}} QOS={{qos}}",
   "JobState={{state}} Reason={{reason}} Dependency={{dependency}}",
   ("Requeue={{requeue}} Restarts={{restarts}} BatchFlag=1 Reboot=0 "
    "ExitCode={{exitcode}}"),
@@ -137,53 +124,17 @@ constexpr std::string_view job_details[] = {
 
 result<listing_layout> queue_layout(const parsed_options& options) {
   if (options.has("Format"))
-    return parse_named_format(options.text("Format"), queue_fields);
+    return parse_named_format(options.text("Format"), queue_fields,
+                              empty_queue_fields);
   auto* usual
-    = options.has("start")  ? "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
-      : options.has("long") ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
-                            : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
-  return parse_percent_format(options.text("format", usual), queue_fields);
-}
-
-/// Parses NAME or NAME%WIDTH. A prefix of the name is enough.
-result<listing_column> accounting_column(const std::string& entry) {
-  auto percent = entry.find('%');
-  auto name = lower_case(entry.substr(0, percent));
-  auto* field = std::ranges::find_if(accounting_fields, [&](auto& x) {
-    return lower_case(x.name).starts_with(name);
-  });
-  if (field == std::end(accounting_fields))
-    return error{ec::invalid_argument,
-                 "Invalid field requested: " + in_quotes(entry)};
-  auto width
-    = percent == entry.npos
-        ? field->width
-        : std::clamp(std::strtol(entry.c_str() + percent + 1, nullptr, 10),
-                     -10'000L, 10'000L);
-  return listing_column{field->name, field->key,
-                        static_cast<size_t>(std::abs(width)), width > 0, " "};
-}
-
-result<listing_layout> accounting_layout(const parsed_options& options) {
-  auto names = options.list("format");
-  if (names.empty())
-    names = split_list(
-      options.has("brief")
-        ? "JobID,State,ExitCode"
-        : "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode");
-  listing_layout out;
-  for (auto& name : names) {
-    auto column = accounting_column(name);
-    if (!column)
-      return column.error();
-    out.push_back(column.value());
-    if (options.has("parsable") || options.has("parsable2")) {
-      out.back().width = 0;
-      out.back().suffix = options.has("parsable2") && &name == &names.back()
-                            ? ""
-                            : options.text("delimiter", "|");
-    }
-  }
+    = options.has("steps")   ? "%.15i %.8j %.9P %.8u %.9M %N"
+      : options.has("start") ? "%.18i %.9P %.8j %.8u %.2t %.19S %.6D %20Y %R"
+      : options.has("long")  ? "%.18i %.9P %.8j %.8u %.8T %.10M %.9l %.6D %R"
+                             : "%.18i %.9P %.8j %.8u %.2t %.10M %.6D %R";
+  auto out = parse_percent_format(options.text("format", usual), queue_fields);
+  if (out && options.has("steps"))
+    for (auto& x : out.value())
+      x.heading = x.key == "id" ? "STEPID" : x.heading;
   return out;
 }
 
@@ -196,7 +147,14 @@ result<std::string> render_queue(const std::vector<job_record>& jobs,
   for (auto& job : jobs) {
     auto& row = rows.emplace_back(job.fields);
     row["null"] = "(null)";
-    row.try_emplace("schednodes", "(null)");
+    for (auto* name : {"schednodes", "account", "qos"})
+      if (row[name].empty())
+        row[name] = "(null)";
+    if (options.has("steps")) {
+      row["id"] += ".batch";
+      row["name"] = "batch";
+      row["node"] = row["batchnode"];
+    }
     row["nodeorreason"] = job.started == 0 || row["reason"] != "None"
                             ? '(' + row["reason"] + ')'
                             : row["node"];
@@ -208,48 +166,28 @@ result<std::string> render_queue(const std::vector<job_record>& jobs,
   auto out
     = options.has("noheader") ? "" : render_heading(layout.value()) + '\n';
   for (auto& row : rows)
-    out += render_row(layout.value(), row) + '\n';
+    out += render_row(layout.value(), with_time_format(row, options)) + '\n';
   return out;
 }
 
-result<std::string> render_accounting(const std::vector<job_record>& jobs,
-                                      const parsed_options& options) {
-  auto layout = accounting_layout(options);
-  if (!layout)
-    return layout.error();
-  std::string out;
-  if (!options.has("noheader")) {
-    out = render_heading(layout.value()) + '\n';
-    std::string rule;
-    for (auto& x : layout.value())
-      rule += std::string(x.width, '-') + ' ';
-    out
-      += options.has("parsable") || options.has("parsable2") ? "" : rule + '\n';
-  }
-  for (auto& job : jobs) {
-    out += render_row(layout.value(), job.fields, "+") + '\n';
-    if (job.started != 0 && !options.has("allocations"))
-      out += render_row(layout.value(), batch_step_of(job).fields, "+") + '\n';
-  }
-  return out;
+std::string render_job_details(const job_record& x,
+                               const parsed_options& options) {
+  words lines{value_in(x.fields, "arraytaskid") == "N/A"
+                ? "JobId={{rawid}} JobName={{name}}"
+                : "JobId={{rawid}} ArrayJobId={{arrayjobid}} "
+                  "ArrayTaskId={{arraytaskid}} JobName={{name}}"};
+  lines.insert(lines.end(), std::begin(job_details), std::end(job_details));
+  return render_details(lines, with_time_format(x.fields, options),
+                        options.has("oneliner"));
 }
 
-std::string render_job_details(const job_record& x, bool is_one_line) {
-  auto find = [&](std::string_view name) -> std::optional<std::string_view> {
-    auto i = x.fields.find(name);
-    return i == x.fields.end() || i->second.empty() ? std::string_view{"(null)"}
-                                                    : i->second;
-  };
-  auto line = [&](std::string_view text) {
-    return printable(fill_in(text, find).value());
-  };
-  auto out = line(value_in(x.fields, "arraytaskid") == "N/A"
-                    ? "JobId={{rawid}} JobName={{name}}"
-                    : "JobId={{rawid}} ArrayJobId={{arrayjobid}} "
-                      "ArrayTaskId={{arraytaskid}} JobName={{name}}");
-  for (auto text : job_details)
-    out += (is_one_line ? " " : "\n   ") + line(text);
-  return out + (is_one_line ? "\n" : "\n\n");
+variables with_time_format(variables row, const parsed_options& options) {
+  if (auto format = options.text(time_format_option); !format.empty())
+    for (auto* name :
+         {"submit", "eligible", "start", "end", "starttime", "endtime"})
+      if (auto time = parse_date(row[name], 0, false))
+        row[name] = format_date(*time, format.c_str());
+  return row;
 }
 
 } // namespace coppice::slurm

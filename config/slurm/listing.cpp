@@ -4,9 +4,12 @@
 #include "config/slurm/listing.hpp"
 
 #include "config/slurm/job_values.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/utf8.hpp"
+
+#include <boost/algorithm/string/case_conv.hpp>
 
 #include <algorithm>
 #include <cstring>
@@ -39,11 +42,24 @@ std::string render_cell(const listing_column& x, std::string_view value,
   return (x.is_right_aligned ? padding + text : text + padding) + x.suffix;
 }
 
+listing_layout all_columns(std::span<const listing_field> fields) {
+  listing_layout out;
+  for (auto [first, last] : {std::pair{'a', 'z'}, {'A', 'Z'}})
+    for (auto letter = first; letter <= last; ++letter)
+      if (auto x = std::ranges::find(fields, letter, &listing_field::letter);
+          x != fields.end())
+        out.push_back({std::string{x->heading}, x->key, 0, false, "|"});
+  out.back().suffix.clear();
+  return out;
+}
+
 } // namespace
 
 result<listing_layout>
 parse_percent_format(std::string_view text,
                      std::span<const listing_field> fields) {
+  if (text == "%all")
+    return all_columns(fields);
   listing_layout out(1); // For the text before the first field.
   for (size_t at = 0; (at = text.find('%')) != text.npos;) {
     out.back().suffix = text.substr(0, at);
@@ -62,19 +78,24 @@ parse_percent_format(std::string_view text,
   return out;
 }
 
-result<listing_layout>
-parse_named_format(std::string_view text,
-                   std::span<const listing_field> fields) {
+result<listing_layout> parse_named_format(std::string_view text,
+                                          std::span<const listing_field> fields,
+                                          std::string_view empty_fields) {
+  if (lower_case(text) == "all")
+    return all_columns(fields);
+  auto empty = split_list(lower_case(empty_fields), " ");
   listing_layout out;
   for (auto& entry : split_list(text)) {
     auto colon = entry.find(':');
     auto name = lower_case(entry.substr(0, colon));
     auto field = std::ranges::find_if(
       fields, [&](auto& x) { return lower_case(x.name) == name; });
-    if (field == fields.end())
+    auto has_values = field != fields.end();
+    if (!has_values && std::ranges::count(empty, name) == 0)
       return invalid_format(entry);
     auto& column = out.emplace_back(listing_column{
-      field->heading, field->key, colon == entry.npos ? 20u : 0u});
+      has_values ? std::string{field->heading} : boost::to_upper_copy(name),
+      has_values ? field->key : "", colon == entry.npos ? 20u : 0u});
     if (colon == entry.npos)
       continue;
     auto rest = std::string_view{entry}.substr(colon + 1);
@@ -97,6 +118,20 @@ std::string render_heading(const listing_layout& layout) {
   for (auto& x : layout)
     out += render_cell(x, x.heading, {});
   return out;
+}
+
+std::string render_details(const words& lines, const variables& row,
+                           bool is_one_line) {
+  auto find = [&](std::string_view name) -> std::optional<std::string_view> {
+    auto i = row.find(name);
+    return i == row.end() || i->second.empty() ? std::string_view{"(null)"}
+                                               : i->second;
+  };
+  words out;
+  for (auto& text : lines)
+    out.push_back(printable(fill_in(text, find).value()));
+  return is_one_line ? join_list(out, " ") + '\n'
+                     : join_list(out, "\n   ") + "\n\n";
 }
 
 result<> sort_rows(std::vector<variables>& rows, std::string_view order,

@@ -24,7 +24,7 @@ struct listing_field {
 };
 
 struct listing_column {
-  std::string_view heading;
+  std::string heading;
   std::string_view key;
   /// Longer values are truncated to this width; 0 means unlimited.
   size_t width = 0;
@@ -35,15 +35,17 @@ struct listing_column {
 
 using listing_layout = std::vector<listing_column>;
 
-/// Parses a format such as `%.18i %t`.
+/// Parses a format such as `%.18i %t`, or `%all`.
 result<listing_layout>
 parse_percent_format(std::string_view text,
                      std::span<const listing_field> fields);
 
 /// Parses a format such as `JobID:.18,State`.
-result<listing_layout>
-parse_named_format(std::string_view text,
-                   std::span<const listing_field> fields);
+/// @param empty_fields The names of further fields, with blanks between them,
+///                     for which Coppice has no values.
+result<listing_layout> parse_named_format(std::string_view text,
+                                          std::span<const listing_field> fields,
+                                          std::string_view empty_fields);
 
 /// Renders the line of a row, without a line end.
 /// @param cut_mark Replaces the end of a truncated value.
@@ -51,6 +53,11 @@ std::string render_row(const listing_layout& layout, const variables& row,
                        std::string_view cut_mark = {});
 
 std::string render_heading(const listing_layout& layout);
+
+/// Renders a record as `scontrol show` does. In *lines*, `{{key}}` stands for a
+/// value of *row*.
+std::string render_details(const words& lines, const variables& row,
+                           bool is_one_line);
 
 /// Sorts *rows* by a list of letters, each with `-` for descending order.
 result<> sort_rows(std::vector<variables>& rows, std::string_view order,

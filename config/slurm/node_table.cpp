@@ -6,8 +6,11 @@
 #include "config/slurm/allocation.hpp"
 #include "config/slurm/listing.hpp"
 
+#include <boost/algorithm/string/case_conv.hpp>
+
 #include <algorithm>
 #include <array>
+#include <set>
 
 namespace coppice::slurm {
 
@@ -35,8 +38,60 @@ constexpr listing_field node_fields[] = {
   {0,   "GresUsed",      "GRES_USED",        "gresused"},
   {'f', "Features",      "AVAIL_FEATURES",   "features"},
   {'E', "Reason",        "REASON",           "reason"},
+  {'b', "features_act",  "ACTIVE_FEATURES",  "features"},
+  {'o', "NodeAddr",      "NODE_ADDR",        "host"},
+  {'A', "NodeAI",        "NODES(A/I)",       "usednodes"},
+  {0,   "StateComplete", "STATECOMPLETE",    "state"},
+  {0,   "Priority",      "PRIO_TIER",        "tier"},
+  {'B', "MaxCPUsPerNode", "MAX_CPUS_PER_NODE", ""},
+  {'d', "Disk",          "TMP_DISK",         ""},
+  {'g', "Groups",        "GROUPS",           ""},
+  {'h', "OverSubscribe", "OVERSUBSCRIBE",    ""},
+  {'H', "TimeStamp",     "TIMESTAMP",        ""},
+  {'I', "PriorityJobFactor", "PRIO_JOB_FACTOR", ""},
+  {'L', "DefaultTime",   "DEFAULTTIME",      ""},
+  {'M', "PreemptMode",   "PREEMPT_MODE",     ""},
+  {'r', "Root",          "ROOT",             ""},
+  {'s', "Size",          "JOB_SIZE",         ""},
+  {'S', "AllocNodes",    "ALLOCNODES",       ""},
+  {'u', "User",          "USER",             ""},
+  {'U', "UserLong",      "USER",             ""},
+  {'v', "Version",       "VERSION",          ""},
+  {'V', "Cluster",       "CLUSTER",          ""},
+  {'w', "Weight",        "WEIGHT",           ""},
+  {'X', "Sockets",       "SOCKETS",          ""},
+  {'Y', "Cores",         "CORES",            ""},
+  {'z', "SocketCoreThread", "S:C:T",         ""},
+  {'Z', "Threads",       "THREADS",          ""},
 };
 // clang-format on
+
+constexpr auto empty_node_fields = "AllocMem Comment Extra Port";
+
+bool is_usable(const proto::Node& x) {
+  return x.state() == "healthy" && x.drained_ms() == 0 && !x.quarantined();
+}
+
+uint32_t busy_slots(const proto::Node& x) {
+  return std::min(std::max(x.resources().promised_slots(), x.leased()),
+                  x.slots());
+}
+
+using node_partitions = std::map<std::string, std::vector<const proto::Node*>>;
+
+node_partitions partitions_of(const proto::NodesReply& cluster) {
+  node_partitions out;
+  std::vector<const proto::Node*> workers;
+  for (auto& x : cluster.nodes()) {
+    if (!x.worker())
+      continue;
+    workers.push_back(&x);
+    if (auto name = label_of(x, "partition"); !name.empty())
+      out[name].push_back(&x);
+  }
+  out.try_emplace(default_partition, workers);
+  return out;
+}
 
 /// Returns the short and the long name of a node's state.
 std::pair<std::string, std::string> node_state(const proto::Node& x) {
@@ -94,14 +149,13 @@ variables node_row(const proto::Node& x, const std::string& partition,
 /// Nodes that `sinfo` prints on one line.
 struct node_group {
   void add(const proto::Node& x) {
-    auto is_usable
-      = x.state() == "healthy" && x.drained_ms() == 0 && !x.quarantined();
-    auto busy = std::min(std::max(x.resources().promised_slots(), x.leased()),
-                         x.slots());
+    auto busy = busy_slots(x);
+    if (!seen.insert(x.name()).second)
+      return; // It is in two partitions, which this line does not show.
     names.push_back(x.name());
-    ++nodes[x.leased() > 0 ? 0 : is_usable ? 1 : 2];
+    ++nodes[x.leased() > 0 ? 0 : is_usable(x) ? 1 : 2];
     cpus[0] += busy;
-    cpus[is_usable ? 1 : 2] += x.slots() - busy;
+    cpus[is_usable(x) ? 1 : 2] += x.slots() - busy;
   }
 
   variables finish() && {
@@ -111,15 +165,19 @@ struct node_group {
                         std::to_string(x[0] + x[1] + x[2])},
                        "/");
     };
-    row.merge(variables{{"count", std::to_string(names.size())},
-                        {"nodes", compress_hosts(names)},
-                        {"nodestates", text(nodes)},
-                        {"cpustates", text(cpus)}});
+    row.merge(variables{
+      {"count", std::to_string(names.size())},
+      {"nodes", compress_hosts(names)},
+      {"nodestates", text(nodes)},
+      {"usednodes", std::to_string(nodes[0]) + '/' + std::to_string(nodes[1])},
+      {"totalcpus", std::to_string(cpus[0] + cpus[1] + cpus[2])},
+      {"cpustates", text(cpus)}});
     return std::move(row);
   }
 
   variables row;
   words names{};
+  std::set<std::string> seen{};
   /// Counts of nodes and of CPUs that are allocated, idle, and unavailable.
   std::array<uint64_t, 3> nodes{};
   std::array<uint64_t, 3> cpus{};
@@ -130,6 +188,9 @@ bool is_node_selected(const proto::Node& x, const variables& row,
   auto passes = [](const words& wanted, const auto& test) {
     return wanted.empty() || std::ranges::any_of(wanted, test);
   };
+  if ((options.has("list-reasons") && is_usable(x))
+      || options.has(x.state() == "healthy" ? "dead" : "responding"))
+    return false;
   return passes(options.list("partition"),
                 [&](auto& y) { return y == row.at("partition"); })
          && passes(expand_hosts(options.text("nodes")).value_or(words{""}),
@@ -144,10 +205,12 @@ bool is_node_selected(const proto::Node& x, const variables& row,
 result<listing_layout> node_layout(const parsed_options& options,
                                    size_t partition_width, size_t name_width) {
   if (options.has("Format"))
-    return parse_named_format(options.text("Format"), node_fields);
+    return parse_named_format(options.text("Format"), node_fields,
+                              empty_node_fields);
   auto partition = std::to_string(partition_width) + 'P';
-  auto format = options.has("Node") ? '%' + std::to_string(name_width)
-                                        + "N %.6D %." + partition + " %6t"
+  auto format = options.has("list-reasons") ? "%20E %9u %19H %N"
+                : options.has("Node")       ? '%' + std::to_string(name_width)
+                                          + "N %.6D %." + partition + " %6t"
                 : options.has("summarize")
                   ? '%' + partition + " %.5a %.10l %.16F %N"
                   : '%' + partition + " %.5a %.10l %.6D %."
@@ -159,21 +222,14 @@ result<listing_layout> node_layout(const parsed_options& options,
 
 result<std::string> render_partitions(const proto::NodesReply& cluster,
                                       const parsed_options& options) {
-  std::map<std::string, std::vector<const proto::Node*>> partitions;
-  std::vector<const proto::Node*> workers;
+  auto partitions = partitions_of(cluster);
   size_t partition_width = 9;
   size_t name_width = 9;
-  for (auto& x : cluster.nodes()) {
-    if (!x.worker())
-      continue;
-    workers.push_back(&x);
-    auto name = label_of(x, "partition");
-    if (!name.empty())
-      partitions[name].push_back(&x);
-    partition_width = std::max(partition_width, name.size());
-    name_width = std::max(name_width, x.name().size());
-  }
-  partitions.try_emplace(default_partition, workers);
+  for (auto& [name, nodes] : partitions)
+    for (auto* x : nodes) {
+      partition_width = std::max(partition_width, name.size());
+      name_width = std::max(name_width, x->name().size());
+    }
   auto layout = node_layout(options, partition_width, name_width);
   if (!layout)
     return layout.error();
@@ -199,6 +255,61 @@ result<std::string> render_partitions(const proto::NodesReply& cluster,
     = options.has("noheader") ? "" : render_heading(layout.value()) + '\n';
   for (auto& row : rows)
     out += render_row(layout.value(), row) + '\n';
+  return out;
+}
+
+variables node_details(const proto::NodesReply& cluster, bool is_one_line) {
+  static const words lines{
+    "NodeName={{name}}",
+    "CPUAlloc={{busy}} CPUEfctv={{cpus}} CPUTot={{cpus}} CPULoad={{load}}",
+    "AvailableFeatures={{features}}",
+    "ActiveFeatures={{features}}",
+    "Gres={{gres}}",
+    "NodeAddr={{host}} NodeHostName={{host}}",
+    "RealMemory={{memory}} FreeMem={{freememory}}",
+    "State={{state}}",
+    "Partitions={{partition}}",
+    "CfgTRES=cpu={{cpus}},mem={{memory}}M"};
+  std::map<const proto::Node*, words> partitions;
+  for (auto& [name, nodes] : partitions_of(cluster))
+    for (auto* x : nodes)
+      partitions[x].push_back(name);
+  variables out;
+  for (auto& [x, names] : partitions) {
+    auto row = node_row(*x, join_list(names), false);
+    row["name"] = x->name();
+    row["busy"] = std::to_string(busy_slots(*x));
+    row["state"] = row["state"] == "draining"  ? "MIXED+DRAIN"
+                   : row["state"] == "drained" ? "IDLE+DRAIN"
+                   : row["state"] == "down*"
+                     ? "DOWN+NOT_RESPONDING"
+                     : boost::to_upper_copy(row["state"]);
+    out[x->name()] = render_details(lines, row, is_one_line);
+  }
+  return out;
+}
+
+variables partition_details(const proto::NodesReply& cluster,
+                            bool is_one_line) {
+  static const words lines{
+    "PartitionName={{partition}}",
+    "AllowGroups=ALL AllowAccounts=ALL AllowQos=ALL",
+    "AllocNodes=ALL Default={{default}} QoS=N/A",
+    "DefaultTime=NONE",
+    "MaxNodes=UNLIMITED MaxTime=UNLIMITED MinNodes=0",
+    "Nodes={{nodes}}",
+    "PriorityJobFactor=1 PriorityTier=1",
+    "State=UP TotalCPUs={{totalcpus}} TotalNodes={{count}}",
+    "DefMemPerNode=UNLIMITED MaxMemPerNode=UNLIMITED"};
+  variables out;
+  for (auto& [name, nodes] : partitions_of(cluster)) {
+    node_group group{
+      variables{{"partition", name},
+                {"default", name == default_partition ? "YES" : "NO"}}};
+    for (auto* x : nodes)
+      group.add(*x);
+    out[name] = render_details(lines, std::move(group).finish(), is_one_line);
+  }
   return out;
 }
 

@@ -13,4 +13,8 @@ namespace coppice::slurm {
 result<std::string> render_partitions(const proto::NodesReply& cluster,
                                       const parsed_options& options);
 
+/// Return what `scontrol show` prints for each node or partition, by its name.
+variables node_details(const proto::NodesReply& cluster, bool is_one_line);
+variables partition_details(const proto::NodesReply& cluster, bool is_one_line);
+
 } // namespace coppice::slurm

@@ -2,7 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "config/node/index_ranges.hpp"
+#include "config/slurm/accounting_table.hpp"
 #include "config/slurm/batch_script.hpp"
+#include "config/slurm/gpu_binding.hpp"
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_step.hpp"
 #include "config/slurm/job_tables.hpp"
@@ -42,6 +44,8 @@ void try_values(const std::string& text) {
     job_number(name->task);
   if (auto hosts = expand_hosts(text))
     compress_hosts(*hosts);
+  if (auto gpus = bind_gpus(text, {"0", "1"}, 3))
+    require(!gpus->empty(), "a binding leaves each task a GPU");
   fill_file_pattern(text, {{'j', "1"}, {'x', "name"}});
 }
 

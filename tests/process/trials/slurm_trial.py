@@ -6,6 +6,7 @@
 """Dependencies, attempt timeouts and Slurm's jobs, through kills of nodes."""
 
 import json
+import sys
 import time
 
 import side_by_side
@@ -16,6 +17,14 @@ SAVE_WHEN_WARNED = """
 [ ! -e state ] || exec grep -q saved state
 trap 'echo saved >state; echo warned >>"$LEDGER"' USR1
 sleep 999 & while :; do wait; done
+"""
+
+COUNT_SIGNALS = """
+import signal, sys
+signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
+open(sys.argv[1], "w").close()
+signal.sigwait([signal.SIGTERM])
+print(sys.argv[1], 2 if signal.sigtimedwait([signal.SIGTERM], 1) else 1)
 """
 
 
@@ -111,6 +120,21 @@ def a_job_is_an_ordinary_task_with_private_variables(binary, folder, port):
             assert done.returncode != 0 and not done.stdout and done.stderr.count("\n") == 1, done
 
 
+def a_login_shell_finds_srun_and_each_process_gets_one_signal(binary, folder, port):
+    with SlurmCluster(binary, folder, port) as x:
+        (x.work / ".bash_profile").write_text("PATH=/usr/bin:/bin\n")
+        (x.work / "count.py").write_text(COUNT_SIGNALS)
+        (x.work / "job.sh").write_text(f"#!/bin/bash -l\ntrap : TERM\nsrun {sys.executable} count.py step &\n"
+                                       f"{sys.executable} count.py child &\nuntil wait; do :; done\n")
+        job = x.shell("HOME=$PWD sbatch --parsable -A lab -p normal -o new/out job.sh 2>&1")
+        x.await_file("step")
+        x.await_file("child")
+        x.shell("scancel --full --signal=TERM -p normal")
+        x.await_state(job, "COMPLETED")
+        assert x.shell("sort new/out") == "child 1\nstep 1"
+        assert "--account has no effect" in x.ask("task", job)
+
+
 def only_short_jobs_pass_a_reservation(binary, folder, port):
     def submit(options, script="sleep 999"):
         return x.shell(f"sbatch --parsable {options} --wrap '{script}'")
@@ -140,4 +164,4 @@ side_by_side.main([dependencies_survive_a_kill_of_the_leader, a_task_saves_and_c
                    a_lost_job_restarts_unless_it_has_no_requeue, a_job_requeues_itself,
                    a_job_gets_all_memory_right_after_a_restart_of_the_leader, sinfo_fails_without_a_leader,
                    a_job_is_an_ordinary_task_with_private_variables, a_last_try_does_not_wait_for_an_excluded_node,
-                   only_short_jobs_pass_a_reservation])
+                   only_short_jobs_pass_a_reservation, a_login_shell_finds_srun_and_each_process_gets_one_signal])
