@@ -90,8 +90,10 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
       note_in_log(x, variable
                        + " is ignored on a node that allocates its GPUs to "
                          "tasks; request GPUs with --gpus");
+  // Slurm jobs and Python's pools ask for up to a minute by default.
   if (auto asked = to_milliseconds(x.start.spec->timeouts().stop());
-      asked > options.commands.stop_budget)
+      asked > options.commands.stop_budget
+      && (x.resume || asked > std::chrono::minutes{1}))
     note_in_log(x,
                 "warning: if this node is stopped, the command has less than "
                 "its --stop-timeout of "
