@@ -390,6 +390,9 @@ private:
     options.commands.reporter
       = offer_reporter(config_.shared_folder() / "bin", start_.reporter);
     options.commands.program = start_.program;
+    if (auto all = show_host_ports(config_.worker.managers);
+        all.starts_with(options.commands.client_address + ','))
+      options.commands.all_addresses = all;
     options.commands.gateways = find_gateways();
     options.commands.address = rank_address_of(config_);
     auto started

@@ -151,6 +151,11 @@ result<> read_connection(const arguments& args, client_options& result) {
   if (auto* own = std::getenv("COPPICE_TASK_ADDRESS"); own && own == text)
     if (auto* token = std::getenv("COPPICE_TASK_TOKEN"))
       result.task_token = task_in_token(token).empty() ? "" : token;
+  // Without TLS, a task gets the address of one manager, which may be down.
+  if (auto* all = std::getenv("COPPICE_TASK_MANAGERS");
+      all && source == address_variable
+      && std::string_view{all}.starts_with(text + ','))
+    text = all;
   // Tasks on a node with TLS get the name of its local socket.
   auto addresses = text.starts_with('@') ? std::vector{host_port{text, 0}}
                                          : parse_host_ports(text);

@@ -166,6 +166,8 @@ proto::StartCommand command_for(const run_start& start,
     add_variable(x, resumes_variable, "1");
   add_variable(x, attempt_folder_variable, start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
+  if (!settings.all_addresses.empty())
+    add_variable(x, "COPPICE_TASK_MANAGERS", settings.all_addresses);
   if (start.devices)
     set_visible_gpus(*start.devices, settings.has_amd_gpus, x);
   x.set_working_folder(resumes(exec) ? real_path_of(start.folder) / work_entry

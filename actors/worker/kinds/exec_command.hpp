@@ -45,6 +45,10 @@ struct command_settings {
   std::shared_ptr<guarded<gateway_contact>> gateways{};
 
   rank_address address{};
+
+  /// `client_address` and the other managers, with commas between them; empty
+  /// if there are no others.
+  std::string all_addresses{};
 };
 
 /// The user rights and the task token of one attempt's command.

@@ -44,6 +44,13 @@ def dependencies_survive_a_kill_of_the_leader(binary, folder, port):
         x.refuses("same product", "run", "--product=other", f"--after={first}", "--", "true")
 
 
+def a_job_reaches_the_cluster_without_the_first_manager(binary, folder, port):
+    with SlurmCluster(binary, folder, port, "abc") as x:
+        x.first.kill()
+        x.ask("tasks", "--patience=30s")
+        assert x.shell("srun squeue -h -o %T") == "RUNNING"
+
+
 def a_job_gets_all_memory_right_after_a_restart_of_the_leader(binary, folder, port):
     with SlurmCluster(binary, folder, port) as x:
         x.first.kill()
@@ -164,4 +171,5 @@ side_by_side.main([dependencies_survive_a_kill_of_the_leader, a_task_saves_and_c
                    a_lost_job_restarts_unless_it_has_no_requeue, a_job_requeues_itself,
                    a_job_gets_all_memory_right_after_a_restart_of_the_leader, sinfo_fails_without_a_leader,
                    a_job_is_an_ordinary_task_with_private_variables, a_last_try_does_not_wait_for_an_excluded_node,
-                   only_short_jobs_pass_a_reservation, a_login_shell_finds_srun_and_each_process_gets_one_signal])
+                   only_short_jobs_pass_a_reservation, a_login_shell_finds_srun_and_each_process_gets_one_signal,
+                   a_job_reaches_the_cluster_without_the_first_manager])
