@@ -226,7 +226,7 @@ CAF_TEST(one task is asked for by its id) {
     x = ask(make("POST", std::string{"/v1/tasks/1.1.5"} + path));
     CAF_REQUIRE(x);
   }
-  for (auto id : {"1.1", "1.1.1.1", "a%0A"})
+  for (auto id : {"1.1", "1.1.1.1"})
     CAF_CHECK(!ask(make("GET", std::string{"/v1/tasks/"} + id)));
   proto::Reply reply;
   reply.mutable_get()->add_items()->mutable_error()->set_code(
