@@ -24,6 +24,15 @@ std::optional<std::string> ask_git(const fs::path& folder,
   return output_of_program(std::move(words));
 }
 
+/// Splits the output of `git ls-files -z`.
+std::vector<fs::path> paths_in(const std::string& text) {
+  std::vector<fs::path> out;
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line, '\0');)
+    out.emplace_back(line.substr(0, line.find_last_not_of('/') + 1));
+  return out;
+}
+
 } // namespace
 
 std::optional<bool> git_listing::decide(const fs::path& path) {
@@ -48,25 +57,32 @@ void git_listing::include(const fs::path& folder) {
 
 void git_listing::list(const fs::path& folder) {
   listed_folders_.insert(folder);
-  auto text
-    = ask_git(folder, {"ls-files", "-zt", "--cached", "--others", "--ignored",
-                       "--exclude-standard", "--directory"});
-  // Deep inside an ignored folder, only the listing fails.
-  if (!text && !ask_git(folder, {"rev-parse", "--git-dir"}))
+  auto tracked = ask_git(folder, {"ls-files", "-z"});
+  if (!tracked) {
     failed_folder_ = folder;
-  std::istringstream lines{text.value_or("")};
-  for (std::string line; std::getline(lines, line, '\0') && line.size() > 2;) {
-    auto is_tracked = line[0] != '?';
-    const fs::path name = line.substr(2, line.find_last_not_of('/') - 1);
-    decisions_[folder / name] = !is_tracked;
+    return;
+  }
+  // A folder that is ignored itself can only have been named as an input.
+  std::error_code ignored;
+  if (fs::exists(folder / ".git", ignored)
+      || !ask_git(folder, {"check-ignore", "-q", "--no-index", folder}))
+    add_ignored(folder);
+  for (auto& name : paths_in(*tracked))
+    for (auto x = name; !x.empty(); x = x.parent_path())
+      if (!decisions_.emplace(folder / x, false).second)
+        break;
+}
+
+void git_listing::add_ignored(const fs::path& folder) {
+  auto text = ask_git(folder, {"ls-files", "-z", "--others", "--ignored",
+                               "--exclude-standard", "--directory"});
+  if (!text)
+    failed_folder_ = folder;
+  for (auto& name : paths_in(text.value_or(""))) {
+    decisions_[folder / name] = true;
     // Before its contents, git also lists a folder that has only ignored files.
     // Such a folder is not ignored itself.
-    for (auto x = name.parent_path(); !x.empty(); x = x.parent_path())
-      if (is_tracked)
-        decisions_[folder / x] = false;
-      else if (auto i = decisions_.find(folder / x);
-               i != decisions_.end() && i->second)
-        decisions_.erase(i);
+    decisions_.erase(folder / name.parent_path());
   }
 }
 

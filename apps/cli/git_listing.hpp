@@ -16,8 +16,8 @@ namespace coppice {
 class git_listing {
 public:
   /// Returns true if git ignores *path*, and false if it tracks that file, or a
-  /// file in that folder, although a pattern matches it. Otherwise returns
-  /// `nullopt`, also for what is inside an ignored folder.
+  /// file in that folder. Otherwise returns `nullopt`, also for what is inside
+  /// an ignored folder.
   std::optional<bool> decide(const std::filesystem::path& path);
 
   /// Returns a folder of a repository in which git could not run; empty if
@@ -31,6 +31,8 @@ private:
   void include(const std::filesystem::path& folder);
 
   void list(const std::filesystem::path& folder);
+
+  void add_ignored(const std::filesystem::path& folder);
 
   /// The real path of each folder that `decide` has seen.
   std::map<std::filesystem::path, std::filesystem::path> real_folders_;

@@ -108,10 +108,10 @@ result<file_scan> scan_input(const std::string& path,
   shorten_warnings(scan_warnings);
   warn_of_excluded_matches(path, sources, of, scan_warnings);
   if (of.gitignore() && !listing.failed_folder().empty())
-    scan_warnings.push_back("git cannot run in "
-                            + in_quotes(listing.failed_folder())
-                            + ", so only the .gitignore files in the current "
-                              "folder and in the input apply");
+    scan_warnings.push_back(
+      "git cannot run in " + in_quotes(listing.failed_folder())
+      + " (try 'git status' there), so only the .gitignore files from the "
+        "current folder down apply");
   if (!own.has_found() && !gitignored_names.empty())
     scan_warnings.push_back(
       "the input " + in_quotes(path) + " has files that .gitignore names: "

@@ -23,6 +23,11 @@ def ask_git(folder: Path, *command: str) -> bytes | None:
         return None
 
 
+def paths_in(text: bytes) -> list[Path]:
+    """Splits the output of `git ls-files -z`."""
+    return [Path(x) for x in os.fsdecode(text).split("\0")[:-1]]
+
+
 class GitListing:
     """What git says about the folders of the inputs."""
 
@@ -34,7 +39,7 @@ class GitListing:
         self.failed_folder: Path | None = None
 
     def decide(self, path: Path) -> bool | None:
-        """Returns True if git ignores *path*, and False if it tracks it, or a file in it, although a pattern matches.
+        """Returns True if git ignores *path*, and False if it tracks it, or a file in it.
 
         Otherwise returns None, also for what is inside an ignored folder.
         """
@@ -48,21 +53,23 @@ class GitListing:
             if x in self.listed_folders:
                 return
             if os.path.exists(x / ".git"):
-                return self.list(folder)
+                return self.add_listing(folder)
 
-    def list(self, folder: Path) -> None:
+    def add_listing(self, folder: Path) -> None:
         """Adds git's decisions about everything in *folder*."""
         self.listed_folders.add(folder)
-        text = ask_git(folder, *"ls-files -zt --cached --others --ignored --exclude-standard --directory".split())
-        # Deep inside an ignored folder, only the listing fails.
-        if text is None and ask_git(folder, "rev-parse", "--git-dir") is None:
+        if (tracked := ask_git(folder, "ls-files", "-z")) is None:
             self.failed_folder = folder
-        for line in os.fsdecode(text or b"").split("\0")[:-1]:
-            is_tracked, name = line[0] != "?", Path(line[2:])
-            self.decisions[folder / name] = not is_tracked
+            return
+        # A folder that is ignored itself can only have been named as an input.
+        if os.path.exists(folder / ".git") or ask_git(folder, "check-ignore", "-q", "--no-index", str(folder)) is None:
+            self.add_ignored(folder)
+        self.decisions |= {folder / x: False for name in paths_in(tracked) for x in (name, *name.parents) if x.parts}
+
+    def add_ignored(self, folder: Path) -> None:
+        if (text := ask_git(folder, *"ls-files -z --others --ignored --exclude-standard --directory".split())) is None:
+            self.failed_folder = folder
+        for name in paths_in(text or b""):
+            self.decisions[folder / name] = True
             # Before its contents, git also lists a folder that has only ignored files. It is not ignored itself.
-            for x in name.parents:
-                if is_tracked:
-                    self.decisions[folder / x] = False
-                elif self.decisions.get(folder / x):
-                    del self.decisions[folder / x]
+            self.decisions.pop(folder / name.parent, None)

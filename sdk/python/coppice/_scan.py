@@ -96,8 +96,8 @@ class InputFilter:
             warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; leave them "
                           "out with gitignore=True, or say what to leave out in a .coppiceignore, which may be empty")
         if self.obeys_git and self.listing.failed_folder:
-            warnings.warn(f"git cannot run in '{self.listing.failed_folder}', so only the .gitignore files in the "
-                          "current folder and in the inputs apply")
+            warnings.warn(f"git cannot run in '{self.listing.failed_folder}' (try 'git status' there), so only the "
+                          ".gitignore files from the current folder down apply")
         for x in self.excludes:
             if x.startswith(("!", "~/", os.getcwd() + "/")) or ".." in x.split("/"):
                 warnings.warn(f"the exclude {x!r} is no path in the task's folder; exceptions need a .coppiceignore")

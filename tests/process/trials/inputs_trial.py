@@ -84,6 +84,12 @@ def whole_repositories(x):
         wrong = set(output(x, here, *client, *LIST).stdout.splitlines()) ^ wanted
         assert not wrong, (client[0], sorted(wrong)[:9])
         assert "git cannot run" in output(x, here, "env", "PATH=/none", *client, "true").stderr
+    output(x, top, "sh", "-ec", """mkdir data inner; touch data/.keep data/rows inner/key; echo data >>.gitignore
+           git add -f data/.keep; echo key >>.gitignore; git init inner; git -C inner add key""")
+    for name, files in ("data", ["data/.keep", "data/rows"]), ("inner", ["inner/key"]):
+        for client in clients:
+            named = [y.replace("input=.", f"input={name}").replace("input='.'", f"input='{name}'") for y in client]
+            assert sorted(output(x, top, *named, *LIST).stdout.split()) == files, (client[0], name)
 
 
 def foreign_patterns(x):
