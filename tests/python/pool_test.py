@@ -78,6 +78,22 @@ with coppice.Executor(1, initializer=Model.load, python=sys.executable, show_out
     print(first, pool.submit(Model.predict, 3).result())""")
         self.assertEqual(client.stdout.read(), "30 30\n")
 
+    def test_results_leave_the_callers_classes_alone_and_open_files_are_closed(self):
+        client = self.script("""
+import gzip, sqlite3
+class Row:
+    place = "caller"
+def begin(path):
+    global plain
+    plain, Row.packed = open(path, "w"), gzip.open(path + ".gz", "wt")
+    Row.place, Row.database = "worker", sqlite3.connect(":memory:")
+def work():
+    return Row(), plain.write("a"), Row.packed.write("b")
+with coppice.Executor(1, initializer=begin, initargs=[os.path.abspath("rows")], python=sys.executable) as pool:
+    print(type(pool.submit(work).result()[0]) is Row, Row.place)
+print(open("rows").read(), gzip.open("rows.gz", "rt").read())""")
+        self.assertEqual(client.stdout.read(), "True caller\na b\n")
+
     def test_processes_exit_like_programs(self):
         def begin(path):
             sys.results = open(path, "w")  # Nobody closes it.

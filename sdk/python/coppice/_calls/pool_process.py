@@ -7,6 +7,7 @@ A child process runs the initializer and the calls, so that a crash ends neither
 
 from __future__ import annotations
 
+import atexit
 import base64
 import contextlib
 import faulthandler
@@ -34,7 +35,7 @@ from .._values import Json
 from . import remote
 from .capture import start_capture
 from .transfer import fetch_checked, store_files
-from .unpacking import keep_globals
+from .unpacking import keep_globals, release_variables
 
 log = logging.getLogger("coppice")
 
@@ -104,6 +105,7 @@ class CallRunner:
         faulthandler.enable(self.crash_file.open("w"), all_threads=False)
         if self.setup["log_levels"] is not None:
             start_capture(self.setup["log_levels"])
+        atexit.register(release_variables)  # It runs after the user's handlers.
         initializer = remote.load_function(self.setup["initializer"], self.home)
         try:
             initializer and initializer()

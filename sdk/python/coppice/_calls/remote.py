@@ -5,6 +5,7 @@
 
 from __future__ import annotations
 
+import atexit
 import binascii
 import builtins
 import faulthandler
@@ -87,8 +88,8 @@ def load(parts: list[bytes | str], folder: str) -> Any:
 
 
 def dump(value: object) -> bytes:
-    import cloudpickle  # type: ignore[import]
-    return bytes(cloudpickle.dumps(value))
+    from .results import dump_result
+    return dump_result(value)
 
 
 def dump_exception(why: BaseException) -> tuple[bytes, str]:
@@ -201,6 +202,7 @@ def run_alone(order: dict[str, Any], home: str) -> int:
     if batch.is_shared:
         del os.environ["COPPICE_PROGRESS_FD"]  # One call must not find the checkpoint of another.
     faulthandler.enable()
+    atexit.register(unpacking.release_variables)
     batch.run(lambda percent: channel.write(b"progress %.3f\n" % percent))
     open(output, "wb").close()
     result, fails = batch.finish(output, int(os.environ["COPPICE_ATTEMPT"]))

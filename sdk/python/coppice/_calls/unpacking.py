@@ -16,6 +16,9 @@ received: dict[tuple[int, str], bytes] = {}
 #: The classes that were sent by value. Otherwise the garbage collector would drop them, with what calls have stored.
 classes: dict[int, type] = {}
 
+#: The attributes of each of *classes* as the caller has sent them, before this process changed any.
+sent_attributes: dict[int, dict[str, Any]] = {}
+
 #: The variables and class attributes that existed once the initializer had run.
 kept: set[tuple[int, str]] = set()
 #: Loads the result of each future among the arguments of the current call.
@@ -35,13 +38,13 @@ def keep_globals() -> None:
     kept.update((id(kind), name) for kind in classes.values() for name in vars(kind))
 
 
-def keeps_own_value(key: tuple[int, str], digest: bytes, what: str) -> bool:
+def keeps_own_value(key: tuple[int, str], digest: bytes, what: str, part: str = "it") -> bool:
     """Returns whether a variable keeps its value in this process, given the hash of the value that a call has sent."""
     is_changed = received.setdefault(key, digest) != digest
     received[key] = digest
     if is_changed and key in kept:
         import warnings
-        warnings.warn(f"the initializer uses the {what}, so calls do not see that you have changed it")
+        warnings.warn(f"the initializer uses the {what}, so calls do not see that you have changed {part}")
     return key in kept or not is_changed
 
 
@@ -64,9 +67,29 @@ def restore_class(kind: type, packed: tuple[Any, Any, dict[str, bytes]]) -> None
     classes[id(kind)] = kind
     for name, digest in hashes.items():
         is_known = (key := (id(kind), name)) in received or key in kept  # A new enum already has its members.
-        if keeps_own_value(key, digest, f"class of {kind.__name__}.{name}") and is_known and name in vars(kind):
+        if keeps_own_value(key, digest, f"class {kind.__name__!r}", repr(name)) and is_known and name in vars(kind):
             del state[0][name]
+    sent_attributes.setdefault(id(kind), {}).update(state[0])
     restore(kind, state)
+
+
+def complete_class(kind: type, packed: tuple[Any, Any]) -> None:
+    """Restores the class of a result. It keeps all attributes that it already has in this process."""
+    restore, (attributes, more) = packed
+    restore(kind, ({name: x for name, x in attributes.items() if name not in vars(kind)}, more))
+
+
+def release_variables() -> None:
+    """Drops the data in globals and classes at exit, so that files are closed before their buffers are collected."""
+    def is_data(name: str, x: object) -> bool:
+        return not (name.startswith("__") or callable(x) or hasattr(type(x), "__get__") or type(x).__name__ == "module")
+    sent_attributes.clear()
+    for own in namespaces.values():
+        for name in [name for name, x in own.items() if is_data(name, x)][::-1]:
+            own[name] = None
+    for kind in [x for x in classes.values() if not hasattr(x, "__members__")]:  # An enum cannot be changed.
+        for name in [name for name, x in vars(kind).items() if is_data(name, x) and not name.startswith("_abc_")]:
+            setattr(kind, name, None)
 
 
 def with_cache(function: Callable[..., Any], parameters: dict[str, Any]) -> object:
