@@ -81,8 +81,10 @@ result<> update_job(session& self, const job_record& job,
   auto reply = self.ask(std::move(request));
   if (!reply)
     return reply.error();
-  for (auto& note : reply.value().change().notes())
-    self.report(note);
+  // A new throttle needs no restart, which is what the notes would advise.
+  if (!given.contains("arraytaskthrottle") || values.has_timeouts())
+    for (auto& note : reply.value().change().notes())
+      self.report(note);
   return ok();
 }
 

@@ -140,7 +140,9 @@ private:
   /// fails, falls back to /tmp, and returns a line for the job's output.
   std::string prepare_tmpdir() {
     auto folder = get("TMPDIR");
-    mkdir(folder.c_str(), 0700);
+    if (std::error_code ignored;
+        std::filesystem::create_directories(folder, ignored))
+      chmod(folder.c_str(), 0700);
     if (access((folder + "/.").c_str(), W_OK | X_OK) == 0)
       return {};
     environment_["TMPDIR"] = "/tmp";

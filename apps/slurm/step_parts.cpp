@@ -34,7 +34,9 @@ int await_parts(std::set<pid_t> running, bool kills_on_failure) {
   auto code = 0;
   auto kill_at = clock::time_point::max();
   while (!running.empty()) {
-    auto [number, is_stop] = next_signal(std::chrono::seconds{1});
+    auto [number, looks_like_stop] = next_signal(std::chrono::seconds{1});
+    // `timeout` signals its own process group just as a worker does the job's.
+    auto is_stop = looks_like_stop && getpgrp() == getsid(0);
     if (number > step_signal_offset)
       signal_parts(running, number - step_signal_offset);
     else if (number != 0 && number != SIGCHLD && number <= max_step_signal

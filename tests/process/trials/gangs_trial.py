@@ -20,6 +20,8 @@ JOB = """#!/bin/bash
 scontrol show hostnames | wc -l
 seq 200000 | srun wc -l
 srun sh -c '[ $SLURM_NODEID = 0 ] || exit 7'; echo "code $?"
+timeout 999 srun -n2 sh -c 'touch up$COPPICE_RANK; exec sleep 999' &
+until [ -e up0 -a -e up1 ]; do sleep 0.1; done; kill $!; wait
 srun -n2 sh -c 'touch started$COPPICE_RANK; echo >>starts; until [ -e go ]; do sleep 0.1; done; echo late'
 """
 
