@@ -1,7 +1,7 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-"""Connection settings: those that `coppice join` or `coppice node` has saved, and those in the environment of a task."""
+"""Connection settings: those that `coppice join` or `coppice node` has saved, and those in a task's environment."""
 
 from __future__ import annotations
 

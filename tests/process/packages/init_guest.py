@@ -37,7 +37,7 @@ def check_join():
     sh("coppice run --patience=60s --wait -- true")
     sh(f"{OTHER} coppice init --name a")
     start_other()
-    eventually(lambda: "the dashboard is at" in pathlib.Path("/other/log").read_text(), "the other machine's node")
+    eventually(lambda: "the dashboard is at" in sh("cat /other/log 2>/dev/null || true"), "the other machine's node")
     line = sh(f"{OTHER} coppice invite manager b 2>/dev/null")
     assert "manager b is ready" in sh(line) and "id = b" in CONF.read_text() and unit_info("ActiveState") == "active"
     assert os.listdir("/var/lib/coppice/node.before-join/groups")

@@ -90,7 +90,8 @@ def library(name, folder_of_python="$SLURM_CLIENTS/bin"):
     def check(binary, folder, port):
         with SlurmCluster(binary, folder, port, "abc") as x:
             shutil.copy(pathlib.Path(__file__).resolve().parents[1] / "slurm/clients.py", x.work)
-            done = run_and_kill_leader(x, f"PATH={os.path.expandvars(folder_of_python)}:$PATH python3 clients.py {name}")
+            path = os.path.expandvars(folder_of_python)
+            done = run_and_kill_leader(x, f"PATH={path}:$PATH python3 clients.py {name}")
             assert done.returncode == 0, done
     check.__name__ = name
     return check
@@ -118,7 +119,7 @@ def mpirun(binary, folder, port):
         x.shell("mpicc sum.c -o sum")
         only_loopback = "OMPI_MCA_oob_tcp_if_include=lo OMPI_MCA_btl=self,vader"
         done = run_and_kill_leader(
-            x, f"{only_loopback} sbatch {SITE_OPTIONS} -W -n 4 -o out --wrap '{WAIT}; mpirun --allow-run-as-root ./sum'")
+            x, f"{only_loopback} sbatch {SITE_OPTIONS} -Wn4 -o out --wrap '{WAIT}; mpirun --allow-run-as-root ./sum'")
         assert done.returncode == 0 and "sum 6" in x.shell("cat out"), (done, x.shell("cat out"))
         # srun must fail here: four independent copies of the MPI program would give a wrong result.
         assert x.shell("sbatch -W -n 4 --wrap 'srun ./sum'", check=False).returncode != 0

@@ -63,7 +63,8 @@ CAF_TEST(every way to save a sheet gives the same rows) {
 }
 
 CAF_TEST(other separators may be in cells and titles) {
-  for (auto [text, column, wanted] : std::vector<std::array<std::string, 3>>{
+  for (const auto& [text, column, wanted] :
+       std::vector<std::array<std::string, 3>>{
          {"a;b\n1,5;2\n", "", R"({"a":"1,5","b":"2"})"},
          {"Samples, March\na;b\n1;2\n", "", R"({"a":"1","b":"2"})"},
          {"sep=;\na,x;b\n1,2;3\n", "", R"({"a_x":"1,2","b":"3"})"},
@@ -80,7 +81,8 @@ CAF_TEST(other separators may be in cells and titles) {
 }
 
 CAF_TEST(a file that is not clear gets an error with its line) {
-  for (auto [text, column, wanted] : std::vector<std::array<std::string, 3>>{
+  for (const auto& [text, column, wanted] :
+       std::vector<std::array<std::string, 3>>{
          {"\n,\n", "", ""},
          {"a,b\n", "", "line 1 is a header without rows"},
          {"a,b\n\"1\n2\",2\n1,2,3\n", "", "line 4 has 3 cells"},
