@@ -53,6 +53,10 @@ if __name__ == "__main__":
           ip addr add 10.9.0.1/24 dev eth0; ip link set eth0 up
           ip -n other addr add 10.9.0.2/24 dev eth0; ip -n other link set eth0 up; ip -n other link set lo up""")
     for check in check_init, check_join:
-        check()
+        try:
+            check()
+        except AssertionError:
+            print(sh("tail -n 40 /other/log; journalctl -u coppice -n 40 --no-pager; true"))
+            raise
         print(check.__doc__)
     print("init and join work with systemd.")

@@ -71,7 +71,8 @@ class SecureCluster:
 
     def environment(self, client=None):
         """Returns the variables for running coppice as *client*. Without one, a manager's local socket is used."""
-        return {**os.environ, "HOME": str(self.folder), "XDG_CONFIG_HOME": "", "COPPICE_ADDRESS": self.address,
+        return {**os.environ, "HOME": str(self.folder), "XDG_CONFIG_HOME": "", "XDG_STATE_HOME": "",
+                "COPPICE_ADDRESS": self.address,
                 "COPPICE_CREDENTIAL": str(self.credential(client)) if client else ""}
 
     def run(self, *words, client=None, text=None):
