@@ -4,7 +4,6 @@
 
 import json
 import os
-import pathlib
 import subprocess
 
 from package_guest import CONF, output_of, sh, unit_info
