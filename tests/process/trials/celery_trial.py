@@ -16,6 +16,8 @@ JOBS = 500
 APP = """
 import celery, time
 app = celery.Celery("jobs", broker="redis://127.0.0.1")
+# Celery does not return a job that it fetches just as it stops. That job waits for this timeout, by default an hour.
+app.conf.broker_transport_options = dict(visibility_timeout=60)
 @app.task
 def bill(number):
     time.sleep(1)
