@@ -210,6 +210,7 @@ class UntidyPart(Part):
         for i in range(3 * SLOTS):
             self.ids.append(self.ask(
                 "run", f"--script={script}", "--resume=state", "--output=frames", "--output=trajectory",
+                "--exclude=monitor.log",
                 "--preemptible", f"--env=LEDGERS={self.folder}/ledgers", f"--env=STEPS={self.steps}",
                 f"--env=SAVE_AFTER={6 + i % 3 * 3}").strip())
 
