@@ -275,7 +275,8 @@ class Trial:
             return [line[2] for line in self.journal("after-each")]
 
         eventually(lambda: len(ends()) >= len(due), f"the ends of {len(due)} times")
-        self.expect(len(ends()) == len(set(ends())), "the end of a trigger was told twice")
+        twice = [key for key, count in collections.Counter(ends()).items() if count > 1]
+        self.expect(not twice, f"the end of a trigger was told twice: {twice}")
         self.say(f"{len(due)} times of a trigger on each node, each once; their ends were told")
 
 
