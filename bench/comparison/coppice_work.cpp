@@ -4,7 +4,7 @@
 // Runs one kind of work on a new cluster, and prints its figures, for
 // bench/compare.
 //
-//   coppice_work COUNT --work NAME [--products N] [--shape 1|3|3t]
+//   coppice_work COUNT --work NAME [--products N] [--shape 1|3|3t|1x16]
 //                [--binary PROGRAM]
 
 #include "bench/support/bench_cluster.hpp"
@@ -41,12 +41,12 @@ void expect_successes(client& c, uint64_t least) {
 /// Returns the tasks per second that *run* takes to their ends.
 figures measure_tasks(const order& x, auto run) {
   bench_cluster cluster{x.cluster};
-  load work{x.products, {}, {}, 1, 100};
-  for (auto i = 0; i < x.products; ++i)
-    work.products.push_back("p" + std::to_string(i));
-  run_all(cluster.c(), work); // Creates the products.
+  auto products = cluster.products(); // One in each shard.
+  for (auto i = std::ssize(products); i < x.products; ++i)
+    products.push_back("p" + std::to_string(i));
+  run_all(cluster.c(), {x.products, products, {}, 1, 100}); // Creates them.
   auto before = count_succeeded(cluster.c(), "");
-  auto rate = run(cluster.c(), load{x.count, work.products, {}});
+  auto rate = run(cluster.c(), load{x.count, products, {}});
   expect_successes(cluster.c(), before + static_cast<uint64_t>(x.count));
   return {rate};
 }

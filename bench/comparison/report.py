@@ -19,7 +19,7 @@ class Measure(NamedTuple):
     is_rate: bool = False
     #: Which of the work's figures it is.
     place: int = 0
-    #: The same work with one product, one manager, or no files.
+    #: The same work with one product, one manager, one shard, or no files.
     plain: str = ""
 
 
@@ -27,6 +27,7 @@ MEASURES = [
     Measure("batches", "batches of 100, tasks/s", True),
     Measure("secure", "the same, 3 managers and TLS", True, plain="batches"),
     Measure("products", "the same, 2,000 products", True, plain="batches"),
+    Measure("shards", "the same, 16 shards", True, plain="batches"),
     Measure("backlog", "a backlog drains, tasks/s", True),
     Measure("backlogs", "a backlog of 2,000 products", True, plain="backlog"),
     Measure("requests", "an HTTP request each, tasks/s", True),
@@ -66,7 +67,8 @@ class Row(NamedTuple):
 
 def rows_of(results: Results) -> Iterator[Row]:
     for x in (x for x in MEASURES if x.work in results):
-        plain = {"commands": "bare commands"}.get(x.plain, "one manager" if x.work == "secure" else "one product")
+        others = {"secure": "one manager", "shards": "one shard"}
+        plain = "bare commands" if x.plain == "commands" else others.get(x.work, "one product")
         systems = results[x.work] | ({plain: results[x.plain][OURS]} if x.plain in results else {})
         for name, rounds in systems.items():
             ratios = [ours[x.place] / theirs[x.place] for ours, theirs in zip(systems[OURS], rounds) if name != OURS]

@@ -100,7 +100,7 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
 
     return System(name, version_of(binary), terms, {
         "batches": driven("batches", TASKS), "products": driven("batches", TASKS, 2_000),
-        "secure": driven("batches", TASKS, shape="3t"),
+        "secure": driven("batches", TASKS, shape="3t"), "shards": driven("batches", TASKS, shape="1x16"),
         "backlog": driven("backlog", TASKS), "backlogs": driven("backlog", TASKS, 2_000),
         "requests": driven("requests", 2_000), "start": driven("start", STARTS), "chain": driven("chain", 3),
         "commands": commands("--", "/bin/true"),
