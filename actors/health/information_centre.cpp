@@ -13,6 +13,8 @@
 
 #include <pthread.h>
 
+#include <algorithm>
+#include <thread>
 #include <utility>
 
 namespace coppice {
@@ -21,6 +23,11 @@ namespace {
 
 /// Maximum number of refused nodes that are remembered.
 constexpr size_t max_refusals = 1'000;
+
+/// See `gather_keep_alives`.
+constexpr auto gather_time_per_node = std::chrono::microseconds{4};
+constexpr auto min_gather_time = std::chrono::microseconds{2'000};
+constexpr auto max_gather_time = std::chrono::microseconds{10'000};
 
 } // namespace
 
@@ -167,8 +174,15 @@ void information_centre_state::subscribe(const worker_key& start,
   verify(start);
 }
 
+void information_centre_state::gather_keep_alives() const {
+  auto time = gather_time_per_node * std::ssize(subscribers);
+  if (time >= min_gather_time && has_own_thread() && self->mailbox().empty())
+    std::this_thread::sleep_for(std::min(time, max_gather_time));
+}
+
 proto::KeepAliveAck
 information_centre_state::on_keep_alive(const proto::KeepAlive& x) {
+  gather_keep_alives();
   worker_key start{x.node(), x.incarnation()};
   auto said = list->heard(start, now());
   auto known = subscribers.find(x.node());
@@ -414,7 +428,7 @@ information_centre_impl::behavior_type information_centre(
   information_centre_options options, std::shared_ptr<const tables> store,
   state_replicator_actor replicator) {
   // Shown by debuggers and top; Linux takes at most 15 bytes.
-  if (self->getf(caf::abstract_actor::is_detached_flag))
+  if (self->state.has_own_thread())
     ::pthread_setname_np(::pthread_self(), "inform_centre");
   auto begun = self->state.init(std::move(options), std::move(store),
                                 std::move(replicator));

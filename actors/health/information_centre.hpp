@@ -160,6 +160,11 @@ struct information_centre_state {
 
   // -- parts of the handlers --------------------------------------------------
 
+  /// In a large cluster, sleeps for a few milliseconds if the mailbox is empty,
+  /// so that keep-alives are answered in batches. Waking this thread and the
+  /// network's thread for each one costs more than the answer.
+  void gather_keep_alives() const;
+
   proto::Reply list_nodes(const proto::NodesRequest& what) const;
 
   /// Forgets the nodes of fleets that are gone and have no lease left.
@@ -221,6 +226,10 @@ struct information_centre_state {
   bool may_be_deposed() const {
     return asked_replicator && others_vote
            && now() - *asked_replicator > options.deposed_after;
+  }
+
+  bool has_own_thread() const {
+    return self->getf(caf::abstract_actor::is_detached_flag);
   }
 
   time_point now() const {
