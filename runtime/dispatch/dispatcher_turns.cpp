@@ -164,7 +164,8 @@ void dispatcher::promote_passed_over(queue_reader& queue) {
       // Beyond its share, such a task would only be preempted again.
       if (!first->queue->shape->is_preemptible
           || !traits_of(queue, *first).was_preempted)
-        promotions_.pass_over(queue, x->number);
+        promotions_.pass_over(queue, x->number,
+                              shares_.of(x->number).held.slots);
       line_.resume(*first->queue->in);
     }
 }

@@ -3,7 +3,7 @@
 
 #include "runtime/dispatch/promotion_book.hpp"
 
-#include <utility>
+#include <algorithm>
 
 namespace coppice {
 
@@ -29,9 +29,11 @@ void promotion_book::observe(queue_reader& queue, const share_book::rank& rank,
     x.state = phase::promoted;
 }
 
-void promotion_book::pass_over(queue_reader& queue, uint32_t product) {
+void promotion_book::pass_over(queue_reader& queue, uint32_t product,
+                               uint64_t held_slots) {
   auto& x = products_[product];
-  if (x.state == phase::waiting && std::exchange(x.was_passed_over, true)
+  if (x.state == phase::waiting
+      && ++x.times_passed_over >= 2 * std::max<uint64_t>(held_slots, 1)
       && !(x.last_promoted && queue.is_leased(*x.last_promoted)))
     x.state = phase::promoted;
 }

@@ -47,8 +47,9 @@ public:
                const waiting_task& first);
 
   /// Records that other products have had many turns. Promotes the first task
-  /// of *product* if that task was already first at the previous call.
-  void pass_over(queue_reader& queue, uint32_t product);
+  /// of *product* after two calls for each slot that the product holds. The
+  /// more it holds, the likelier it is to get a turn when a task of it ends.
+  void pass_over(queue_reader& queue, uint32_t product, uint64_t held_slots);
 
   /// Records that a task is picked, which uses up a promotion in its class.
   void picked(const task_id& id, uint32_t task_class, ms now);
@@ -88,8 +89,8 @@ private:
     std::optional<pick> previous;
     /// The last task that was picked with a promotion.
     std::optional<task_id> last_promoted;
-    /// `pass_over` was called while that task was first.
-    bool was_passed_over = false;
+    /// The calls of `pass_over` while that task was first.
+    uint64_t times_passed_over = 0;
   };
 
   std::map<uint32_t, entry> products_;

@@ -106,6 +106,25 @@ CAF_TEST(shares hold whatever tasks take and whoever leads) {
   }
 }
 
+CAF_TEST(long tasks get no more than their share beside a flood of short ones) {
+  saturated_cluster x{{8, 8}, 1};
+  x.add(1, 2'000, 3);
+  x.add(1, 55'000);
+  x.run_for(10'000);
+  x.expect_slots(120'000, {12, 4});
+}
+
+CAF_TEST(a product that holds more than its share for ever gets a turn) {
+  saturated_cluster x{{8}, 1};
+  for (auto i = 0; i < 3; ++i)
+    x.submit({1, 3'600'000, 0, 2});
+  x.add(1, 2'000, 20);
+  x.run_for(3'000);
+  auto next = x.submit({1, 1'000, 0, 2});
+  x.run_for(90'000);
+  CAF_CHECK(x.tasks[next].started_ms >= 0);
+}
+
 CAF_TEST(each product is measured by what it holds most of) {
   for (auto shards : {1u, 2u}) {
     saturated_cluster x{{{12, 12'000}}, shards};
