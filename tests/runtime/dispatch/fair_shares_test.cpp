@@ -120,9 +120,9 @@ CAF_TEST(a product that holds more than its share for ever gets a turn) {
     x.submit({1, 3'600'000, 0, 2});
   x.add(1, 2'000, 20);
   x.run_for(3'000);
-  auto next = x.submit({1, 1'000, 0, 2});
+  auto before = x.held[2].slots;
   x.run_for(90'000);
-  CAF_CHECK(x.tasks[next].started_ms >= 0);
+  CAF_CHECK(before > 0 && x.held[2].slots == before + 1);
 }
 
 CAF_TEST(each product is measured by what it holds most of) {
