@@ -28,9 +28,10 @@ cmp in out"""
 
 
 def lint(packages):
-    subprocess.run(["lintian", "--allow-root", "--fail-on=error", "--show-overrides", "--tag-display-limit=0",
-                    *packages.glob("*.deb")], check=True)
-    print("lintian finds no error")
+    # With --show-overrides, Debian 12's lintian also fails for an error that the package overrides.
+    subprocess.run(["lintian", "--allow-root", "--fail-on=error", "--tag-display-limit=0", *packages.glob("*.deb")],
+                   check=True)
+    print("lintian finds no error, apart from the overridden ones in packaging/debian")
 
 
 def try_bench(folder, packages):
