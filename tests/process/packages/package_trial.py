@@ -63,12 +63,12 @@ def try_oldest_libraries(clean, packages):
 
 
 def prepare_guest(clean, packages, older):
-    """Installs the package's dependencies in the guest, and copies the packages there without installing them."""
-    new = next(packages.glob("coppice_*.deb"))
-    clean.install(new, "iproute2", "needrestart")
-    clean.run("dpkg --purge coppice; userdel coppice; rm -r /var/lib/coppice")
-    shutil.copy(new, clean.folder / "new.deb")
-    shutil.copy(next(older.glob("coppice_*.deb")), clean.folder / "old.deb")
+    """Installs both packages' dependencies in the guest, and copies the packages there without installing them."""
+    for name, folder in ("new.deb", packages), ("old.deb", older):
+        package = next(folder.glob("coppice_*.deb"))
+        clean.install(package, "iproute2", "needrestart")
+        clean.run("dpkg --purge coppice; userdel coppice; rm -r /var/lib/coppice")
+        shutil.copy(package, clean.folder / name)
     shutil.copy(next(packages.glob("*.tar.gz")), clean.folder)
     steps = re.search(r"```sh\n(tar .*?)```", (ROOT / "docs/operating/install.md").read_text(), re.DOTALL)[1]
     (clean.folder / "tarball.sh").write_text(steps)
