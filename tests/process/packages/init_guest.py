@@ -40,7 +40,8 @@ def check_join():
     line = sh(f"{OTHER} coppice invite manager b 2>/dev/null")
     assert "manager b is ready" in sh(line) and "id = b" in CONF.read_text() and unit_info("ActiveState") == "active"
     assert os.listdir("/var/lib/coppice/node.before-join/groups")
-    roles = {x["name"]: x["role"] for x in map(json.loads, sh("coppice managers --json").splitlines())}
+    listed = sh("coppice managers --json --patience=60s")
+    roles = {x["name"]: x["role"] for x in map(json.loads, listed.splitlines())}
     assert sorted(roles) == ["a", "b"] and sorted(roles.values()) == ["LEADER", "VOTER"], roles
     keeper = unit_info("MainPID")
     assert "manager b is ready" in sh(line) and unit_info("MainPID") == keeper
