@@ -48,9 +48,14 @@ result<> directory_state::complete_fleet(proto::InviteRequest& x) const {
     auto known = get_credential(view, fleet);
     is_taken = known && known->holder().kind() != proto::Identity::FLEET
                && !is_revoked(get_trust(view), known->holder());
-    for (auto& row : get_managers(view))
-      if (!row.address().empty() && !row.removed())
+    for (auto& row : get_managers(view)) {
+      if (row.removed())
+        continue;
+      // A new cluster records its managers' credentials a moment later.
+      is_taken |= !known && row.name() == fleet;
+      if (!row.address().empty())
         x.add_managers(row.address());
+    }
   });
   if (!read)
     return to_error(not_leader(cluster_group).error());
