@@ -78,12 +78,14 @@ def replace(args):
                 kept.append(tasks[0])
                 trial.ask("files", tasks[1], "--remove", "--patience=60s")
 
+        def has_three_voters(group):
+            members = [x for x in trial.rows("managers", f"--group={group}") if x.get("role") != "NONE"]
+            return (sorted(x.get("name", "") for x in members) == sorted(x.name for x in trial.nodes)
+                    and all(x.get("role") in ("LEADER", "VOTER") and x.get("connected") for x in members))
+
         def await_voters():
-            wanted = sorted(x.name for x in trial.nodes)
-            eventually(lambda: wanted == sorted(x["name"] for x in trial.rows("managers", "--group=files")
-                                                if x.get("role") in ("LEADER", "VOTER") and x.get("connected"))
-                       and not any(x.get("removed") and x.get("role") != "NONE" for x in trial.rows("managers")),
-                       "three voters", pause=0.2)
+            # Each group changes its members by itself. One that lags would lose its majority in the next turn.
+            eventually(lambda: all(map(has_three_voters, ("cluster", "shard-0", "files"))), "three voters", pause=0.2)
 
         with concurrent.futures.ThreadPoolExecutor() as pool:
             uploads = pool.submit(upload)
