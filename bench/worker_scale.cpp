@@ -198,7 +198,9 @@ private:
 int run(const scale_options& options) {
   scale_run x{options};
   x.join();
-  x.rest("idle");
+  // How tasks are spread makes no difference to idle workers.
+  if (!options.spreads)
+    x.rest("idle");
   x.start_tasks();
   x.rest(options.spreads ? "with tasks from many shards each"
                          : "with tasks from one shard each");

@@ -6,14 +6,14 @@
 import argparse
 import contextlib
 import itertools
+import json
 import pathlib
 import subprocess
 import sys
 import tempfile
-import textwrap
 
 import processes
-from report import MEASURES, OURS, Results, plot, rows_of, table
+from report import MEASURES, OURS, Results, bullets, plot, rows_of, table
 from systems import Setup, System, coppice, peers
 
 FAULTS = processes.Failure, OSError, ValueError, subprocess.TimeoutExpired
@@ -30,6 +30,7 @@ def read_options() -> argparse.Namespace:
     parser.add_argument("--beside", nargs=2, action="append", default=[], metavar=("NAME", "PROGRAM"),
                         help="another build of Coppice")
     parser.add_argument("--plot", type=pathlib.Path, metavar="FILE.png")
+    parser.add_argument("--save", type=pathlib.Path, metavar="FILE.json", help="keeps the figures of each round")
     parser.add_argument("--no-sync", action="store_true", help="do not flush the machine's disks before measuring")
     return parser.parse_args()
 
@@ -70,9 +71,10 @@ def main() -> int:
     results, failures = measure(systems, given.work, given.rounds, make_place(setup.build / "runs"))
     rows = list(rows_of(results))
     print(f"{table(rows)}\n\nRounds: {given.rounds}. Scale: {given.scale:g}. Ratios are those within a round.\n")
-    terms = [f"**{x.name}**: {x.version()}. {x.terms}" for x in systems if any(x.name == y.system for y in rows)]
-    for text in terms + failures:
-        print(textwrap.fill(text, 120, initial_indent="- ", subsequent_indent="  "))
+    terms = {x.name: f"**{x.name}**: {x.version()}. {x.terms}" for x in systems if x.name in {y.system for y in rows}}
+    print(bullets([*terms.values(), *failures]))
+    if given.save:
+        given.save.write_text(json.dumps({"results": results, "terms": terms}), "utf-8")
     if given.plot:
         plot(rows, given.plot)
     return 1 if failures else 0

@@ -4,7 +4,8 @@
 
 import pathlib
 import statistics
-from collections.abc import Iterator
+import textwrap
+from collections.abc import Iterable, Iterator
 from typing import NamedTuple
 
 OURS = "Coppice"
@@ -50,8 +51,8 @@ MEASURES = [
     Measure("call", "one call, ms"),
     Measure("pooled", "with max_workers: one call, ms"),
     Measure("imports", "200 calls, an import of 3 s, s"),
-    Measure("sbatch", "1,000 calls of sbatch, s"),
-    Measure("elements", "an array of 1,000 jobs, s"),
+    Measure("sbatch", "200 calls of sbatch, s"),
+    Measure("elements", "an array of 200 jobs, s"),
     Measure("failover", "leader killed to next write, ms"),
     Measure("idle", "idle node, % of a core"),
     Measure("idle", "idle node, wake-ups/s", place=1)]
@@ -92,6 +93,11 @@ def markdown_table(head: list[str], rows: list[list[str]]) -> str:
 def table(rows: list[Row]) -> str:
     return markdown_table(["work", "system", "median (range)", "Coppice ÷ it"], [
         ["" if x.ratios else x.measure.title, x.system, spread(x.figures), spread(x.ratios)] for x in rows])
+
+
+def bullets(texts: Iterable[str]) -> str:
+    return "\n".join(textwrap.fill(x, 120, initial_indent="- ", subsequent_indent="  ", break_on_hyphens=False)
+                     for x in texts)
 
 
 def plot(rows: list[Row], file: pathlib.Path) -> None:

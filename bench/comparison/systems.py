@@ -21,7 +21,7 @@ STARTS = 100
 COMMANDS = 2_000
 LARGE_MIB = 1_024
 CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30, "pooled": 200, "imports": 200}
-JOBS = 1_000
+JOBS = 200
 SLURM_WORK = pathlib.Path(__file__).resolve().with_name("slurm_work.sh")
 SLURM_WORKS = "sbatch", "elements"
 
