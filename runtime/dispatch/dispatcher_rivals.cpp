@@ -76,6 +76,12 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
 
 void dispatcher::hear(const proto::Demand& x) {
   auto& shard = other_shards_[x.group()];
+  // A new leader has no demand until workers connect. Meanwhile, its
+  // predecessor's demand protects the shares of its products.
+  if (x.is_first() && x.items().empty() && x.clearings().empty()) {
+    shard.expires_at = std::min(shard.expires_at, now_ + demand_timeout);
+    return;
+  }
   forget_demand(shard);
   shard.demand = x;
   shard.noted_at = now_;

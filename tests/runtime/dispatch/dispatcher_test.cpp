@@ -230,6 +230,31 @@ CAF_TEST(room is left to another shard until it does not come for it) {
   CAF_CHECK_EQUAL(picks, "4000040");
 }
 
+CAF_TEST(a demand outlasts its leader until the next one knows the workers) {
+  add(2, 1, 9);
+  dispatcher before;
+  dispatcher after;
+  for (auto* x : {&before, &after}) {
+    x->define_class(1, "exec", {});
+    x->mark_ready(2, 1);
+  }
+  before.offer(n1, exec, {}, 8);
+  auto lasting = before.demand(queue);
+  lasting.set_valid_ms(180'000);
+  auto first = after.demand(queue);
+  first.set_is_first(true);
+  CAF_REQUIRE(first.items().empty());
+  queue.waiting.clear();
+  add(1, 1, 9);
+  aut.hear(lasting);
+  aut.hear(first);
+  aut.offer(n1, exec, {}, 8);
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 20).size(), 4u);
+  // The new leader sends nothing more if it has no tasks.
+  aut.set_time(std::chrono::seconds{5});
+  CAF_CHECK_EQUAL(aut.pick_all(queue, 20).size(), 4u);
+}
+
 CAF_TEST(room that another shard makes is not kept for a larger task) {
   dispatcher other;
   for (auto* x : {&aut, &other}) {
