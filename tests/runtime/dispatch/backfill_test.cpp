@@ -20,9 +20,9 @@ struct timed_cluster : test::simulated_placement {
   }
 
   /// Submits a task one second after the last one.
-  void add(resources size, std::chrono::milliseconds limit, uint32_t shard = 0,
+  void add(resources size, std::chrono::milliseconds limit, uint32_t home = 0,
            std::vector<pool_limit> pools = {}, uint32_t nodes = 1) {
-    const task x{size, limit.count(),    shard,   shard + 1,
+    const task x{size, limit.count(),    home,    home + 1,
                  0,    std::move(pools), {limit}, nodes};
     after(last_submit_ms += 1'000, [this, x] { submit(x); });
   }
