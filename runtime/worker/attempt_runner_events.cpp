@@ -201,6 +201,11 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   if (x.phase() == attempt_phase::storing && is_move(x.stop_reason())
       && event.end.outcome() == proto::SUCCEEDED)
     x.stop.reset();
+  // The command may have ended before the order to move reached it.
+  if (event.has_skipped_checkpoint && is_move(x.stop_reason())) {
+    run_unsaved skipped{"the attempt was stopped before it was stored"};
+    handle(step, x, skipped);
+  }
   finish(step, x, std::move(event.end));
   fill_slots(step);
 }

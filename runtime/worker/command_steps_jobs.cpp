@@ -6,7 +6,6 @@
 #include "runtime/invariant.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/command_steps.hpp"
 
 #include <algorithm>
@@ -43,10 +42,8 @@ void command_steps::advance(command_step& step) {
     enter(command_phase::outputs);
   if (last != command_job::none)
     return begin_job(step, last);
-  if (has_skipped_checkpoint_ && is_move(stop_))
-    step.emit(run_unsaved{"the attempt was stopped before it was stored"});
   enter(command_phase::ended);
-  step.emit(run_ended{std::move(end_)});
+  step.emit(run_ended{std::move(end_), has_skipped_checkpoint_});
 }
 
 void command_steps::begin_job(command_step& step, command_job job) {

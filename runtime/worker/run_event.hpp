@@ -134,6 +134,8 @@ struct run_unsaved {
 /// The attempt has ended, and none of its code is still running.
 struct run_ended {
   proto::FinishCommand::Item end;
+  /// Its last checkpoint was not stored: it was killed, or had succeeded.
+  bool has_skipped_checkpoint = false;
 };
 
 /// What an attempt reports to the EXECUTOR.

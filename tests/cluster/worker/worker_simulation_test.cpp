@@ -35,10 +35,14 @@ using namespace coppice;
 CAF_TEST(a worker keeps its rules whatever happens) {
   std::map<std::string, uint64_t> counts;
   auto seeds = test::slow_seeds(500);
-  // These seeds hit a case that only one seed in thousands does: an assignment
-  // is rejected between a command's attempt and the attempt that takes it over.
-  if (!test::replays())
+  // These seeds hit cases that only one seed in thousands does.
+  if (!test::replays()) {
+    // An assignment is rejected between a command's attempt and the attempt
+    // that takes it over.
     seeds.insert(seeds.end(), {4056, 4829, 8383, 8725});
+    // A command that has skipped its checkpoint does not hear of its move.
+    seeds.insert(seeds.end(), {347969739, 347970490});
+  }
   for (auto seed : seeds) {
     try {
       for (auto& [what, n] : test::worker_simulation::scenario{seed}.run())
