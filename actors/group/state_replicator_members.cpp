@@ -330,10 +330,8 @@ result<> state_replicator_state::review_members() {
   facts.match = [this](uint64_t id) { return member->match_index(id); };
   facts.has_data = std::bind_front(&state_replicator_state::have_chunks, this);
   // Either step may be refused for now; the next review tries again.
-  auto goes = manager_tag(options.node);
-  if (std::count(facts.removed.begin(), facts.removed.end(), goes) != 0
-      && !awaits_newcomer(facts)) {
-    stuck = member->transfer(0, now).has_value() || stuck;
+  if (auto successor = next_leader(facts)) {
+    stuck = member->transfer(*successor, now).has_value() || stuck;
   } else if (auto next = next_members(facts)) {
     stuck = member->change_members(std::move(*next), now).has_value() || stuck;
   }

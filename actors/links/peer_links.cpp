@@ -197,9 +197,13 @@ caf::result<founding> peer_links_state::on_found() {
 }
 
 reachable_members peer_links_state::on_reachable() const {
+  auto is_removed = [this](const std::string& whom) {
+    return std::ranges::any_of(
+      managers, [&](auto& x) { return x.removed() && x.name() == whom; });
+  };
   reachable_members result;
   for (auto& [whom, x] : peers)
-    if (x.hello && !x.hello->is_unfit())
+    if (x.hello && !x.hello->is_unfit() && !is_removed(whom))
       result.ids.push_back(x.hello->member());
   return result;
 }

@@ -13,7 +13,7 @@ namespace {
 /// More members than any cluster has managers: beyond that is a fault.
 constexpr size_t max_members = 16;
 
-/// Maximum lag, in entries, of a learner that counts as caught up.
+/// Maximum lag, in entries, of a member that counts as caught up.
 constexpr uint64_t small_lag = 256;
 
 using members = std::vector<member_record>;
@@ -64,6 +64,22 @@ bool is_ready(const membership_facts& x, uint64_t id) {
          && (x.file_voters.empty() || contains(x.file_voters, id));
 }
 
+/// Returns whether a manager that should vote is not ready.
+bool awaits_newcomer(const membership_facts& x) {
+  return std::ranges::any_of(x.wanted, [&](uint32_t tag) {
+    if (auto id = std::ranges::find(x.connected, tag, tag_of);
+        id != x.connected.end())
+      return !is_ready(x, *id);
+    return std::ranges::none_of(x.members, [&](auto& y) {
+      return tag_of(y.id) == tag && is_ready(x, y.id);
+    });
+  });
+}
+
+bool has_caught_up(const membership_facts& x, uint64_t id) {
+  return reachable(x, id) && x.match(id) + small_lag >= x.last_index;
+}
+
 /// Returns the former member of the same manager, if it is still in the group.
 std::optional<uint64_t> predecessor(const membership_facts& x, uint64_t id) {
   for (auto& y : x.members)
@@ -83,8 +99,7 @@ bool is_stillborn(const membership_facts& x, const member_record& y) {
 
 std::optional<members> advance(const membership_facts& x,
                                const member_record& y) {
-  if (y.votes || !reachable(x, y.id)
-      || x.match(y.id) + small_lag < x.last_index)
+  if (y.votes || !has_caught_up(x, y.id))
     return std::nullopt;
   if (auto former = predecessor(x, y.id))
     return drop(x, *former, y.id);
@@ -117,15 +132,13 @@ std::vector<proto::ManagerRow> known_managers(manager_sources x) {
   return result;
 }
 
-bool awaits_newcomer(const membership_facts& x) {
-  return std::ranges::any_of(x.wanted, [&](uint32_t tag) {
-    if (auto id = std::ranges::find(x.connected, tag, tag_of);
-        id != x.connected.end())
-      return !is_ready(x, *id);
-    return std::ranges::none_of(x.members, [&](auto& y) {
-      return tag_of(y.id) == tag && is_ready(x, y.id);
-    });
-  });
+std::optional<uint64_t> next_leader(const membership_facts& x) {
+  if (!contains(x.removed, tag_of(x.leader)))
+    return std::nullopt;
+  for (auto& y : x.members)
+    if (y.votes && !contains(x.removed, tag_of(y.id)) && has_caught_up(x, y.id))
+      return y.id;
+  return std::nullopt;
 }
 
 std::optional<std::vector<member_record>>

@@ -74,9 +74,9 @@ struct membership_facts {
   std::vector<uint64_t> file_voters{};
 };
 
-/// Returns whether a manager that should vote is not ready. A removed voter
-/// then stays, unless it cannot be reached, or is not ready itself.
-bool awaits_newcomer(const membership_facts& x);
+/// If the leader was removed, returns a voter that can take over. The leader
+/// must not wait for newcomers, because they may refuse its connections.
+std::optional<uint64_t> next_leader(const membership_facts& x);
 
 /// Returns the next step to a group that has every manager that can be reached
 /// and none that was removed, or `nullopt` if there is none at the moment.
@@ -85,6 +85,9 @@ bool awaits_newcomer(const membership_facts& x);
 /// manager was a member before and lost its data, the former member is removed
 /// right before that. No step leaves the group without a majority that can be
 /// reached. One step at a time: see `is_one_change`.
+///
+/// A removed voter stays while a manager that should vote is not ready, unless
+/// it cannot be reached, or is not ready itself.
 std::optional<std::vector<member_record>>
 next_members(const membership_facts& x);
 

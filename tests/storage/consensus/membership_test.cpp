@@ -214,6 +214,19 @@ CAF_TEST(a removed voter stays until the newcomer is ready) {
   CAF_CHECK(settle().size() == 3 && !votes(member("c")));
 }
 
+CAF_TEST(a removed leader hands over without waiting for its replacement) {
+  facts.wanted = {manager_tag("c"), manager_tag("d")};
+  matches[member("b")] = matches[member("c")] = facts.last_index;
+  CAF_CHECK(!next_leader(facts));
+  facts.removed = {manager_tag("a"), manager_tag("b")};
+  CAF_CHECK(next_leader(facts) == member("c"));
+  matches[member("c")] = 0;
+  CAF_CHECK(!next_leader(facts));
+  matches[member("c")] = facts.last_index;
+  lose(member("c"));
+  CAF_CHECK(!next_leader(facts));
+}
+
 CAF_TEST(a manager that is down or not ready is removed at once) {
   facts.wanted = {manager_tag("a"), manager_tag("b"), manager_tag("e")};
   facts.members.push_back({member("d"), false});
