@@ -250,9 +250,11 @@ CAF_TEST(a demand outlasts its leader until the next one knows the workers) {
   aut.hear(first);
   aut.offer(n1, exec, {}, 8);
   CAF_CHECK_EQUAL(aut.pick_all(queue, 20).size(), 4u);
+  CAF_CHECK_EQUAL(aut.ready_pairs(), 2u);
   // The new leader sends nothing more if it has no tasks.
   aut.set_time(std::chrono::seconds{5});
   CAF_CHECK_EQUAL(aut.pick_all(queue, 20).size(), 4u);
+  CAF_CHECK_EQUAL(aut.ready_pairs(), 1u);
 }
 
 CAF_TEST(room that another shard makes is not kept for a larger task) {
