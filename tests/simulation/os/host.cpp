@@ -14,6 +14,7 @@
 #include <poll.h>
 #include <sys/random.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <sys/syscall.h>
@@ -72,6 +73,11 @@ int kill(pid_t pid, int number) noexcept {
 ssize_t send(int fd, const void* bytes, size_t size, int flags) {
   notify(&socket_data);
   return sendto(fd, bytes, size, flags | MSG_DONTWAIT, nullptr, 0);
+}
+
+int shutdown(int fd, int how) noexcept {
+  notify(&socket_data);
+  return static_cast<int>(syscall(SYS_shutdown, fd, how));
 }
 
 int poll(pollfd* fds, nfds_t size, int timeout_ms) {
