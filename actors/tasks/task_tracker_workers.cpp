@@ -78,7 +78,7 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     unconfirmed.note_backlog(x.node(), now);
   for (auto& report : *x.mutable_attempts()) {
     auto key = to_attempt_key(report.ref());
-    if (!book.find(key)) {
+    if (auto* held = book.find(key); !held || held->ended) {
       stop_attempt({x.node(), x.incarnation()}, key, proto::LEASE_EXPIRED);
       continue;
     }

@@ -203,10 +203,16 @@ void attempt_table::connection_lost() {
     x.has_written = x.output.has_value();
     x.fresh = x.started_ms != 0 || x.rank;
     urgent_starts_ += x.fresh ? 1 : 0;
-    // A leader gives up an attempt of which it hears nothing.
-    if (x.fresh || x.progress.changed_ms() != 0 || !x.transfer.empty())
-      mark_changed(key, x);
   }
+  // A leader gives up an attempt of which it hears nothing.
+  repeat_running();
+}
+
+void attempt_table::repeat_running() {
+  for (auto& [key, x] : running_)
+    if (x.started_ms != 0 || x.rank || x.progress.changed_ms() != 0
+        || !x.transfer.empty())
+      mark_changed(key, x);
 }
 
 // -- properties ---------------------------------------------------------------

@@ -117,6 +117,10 @@ public:
   /// must be reported again.
   void connection_lost();
 
+  /// Makes the next report name each running attempt that has anything to say,
+  /// even if that has not changed.
+  void repeat_running();
+
   // -- properties -------------------------------------------------------------
 
   /// Adds all held attempts to *x*.

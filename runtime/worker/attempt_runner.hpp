@@ -125,10 +125,7 @@ public:
   void on_stop_orders(worker_step& step, const proto::StopAttempts& x);
 
   /// Sets the boot time at which exclusive attempts must stop.
-  void set_lease_end(std::chrono::nanoseconds x) {
-    lease_end_ = x;
-    is_lease_lapsing_ = false;
-  }
+  void set_lease_end(const worker_step& step, std::chrono::nanoseconds x);
 
   /// Records that the lease is no longer renewed. Until `set_lease_end`, new
   /// exclusive attempts wait for `confirm_lease`.

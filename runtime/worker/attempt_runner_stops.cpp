@@ -131,6 +131,16 @@ void attempt_runner::drop(worker_step& step, attempt_key key) {
     erase(step, *x);
 }
 
+void attempt_runner::set_lease_end(const worker_step& step,
+                                   std::chrono::nanoseconds x) {
+  // The leader may have given up attempts during the silence. It says so only
+  // about those that a report names.
+  if (step.boot_time >= lease_end_)
+    table_.repeat_running();
+  lease_end_ = x;
+  is_lease_lapsing_ = false;
+}
+
 void attempt_runner::confirm_lease(worker_step& step, const attempt_key& key) {
   auto* x = find(key);
   // After a late answer, the next report asks again.

@@ -104,7 +104,7 @@ void manager_session::renew(worker_step& step, std::chrono::nanoseconds sent) {
   // End the lease early, so that exclusive attempts have stopped before the
   // manager assumes that they have.
   auto end = renewed_at_ + lease_ - lease_ / 5 - tick_interval();
-  runner_.set_lease_end(end);
+  runner_.set_lease_end(step, end);
   step.add(worker_actions::set_lease_end{end});
 }
 

@@ -397,6 +397,18 @@ CAF_TEST(leases of a silent node end) {
   CAF_CHECK_EQUAL(found.tries(), 1u);
 }
 
+CAF_TEST(a node that returns before its loss is durable is told too) {
+  auto worker = leased();
+  alive(worker, worker->got);
+  pass(900ms);
+  disk->broken = true;
+  pass(600ms);
+  CAF_REQUIRE(worker->stops.empty());
+  alive(worker, worker->got);
+  CAF_REQUIRE_EQUAL(worker->stops.size(), 1u);
+  CAF_CHECK_EQUAL(worker->stops[0].reason(), proto::LEASE_EXPIRED);
+}
+
 CAF_TEST(silence costs no try of what had not started) {
   leased();
   pass(1500ms);

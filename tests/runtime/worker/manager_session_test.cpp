@@ -42,6 +42,7 @@ struct fixture {
 
   void answer(const proto::Report& x) {
     ++reports;
+    named += x.attempts_size();
     proto::ReportAck ack;
     ack.set_is_idle(is_new && x.is_idle());
     ack.set_drain(drain);
@@ -102,6 +103,7 @@ struct fixture {
   uint64_t assignments = 0;
   std::vector<proto::Pull> pulls;
   int reports = 0;
+  int named = 0;
   int renewals = 0;
   int starts = 0;
   int stops = 0;
@@ -159,6 +161,18 @@ CAF_TEST(a shard with a lease gets reports and all changes) {
   CAF_CHECK(reports == 10 && pulls.empty());
   other_shard_takes_slot();
   CAF_CHECK(!pulls.at(0).is_last());
+}
+
+CAF_TEST(after a silence an attempt without changes is named once more) {
+  connect();
+  assign("plain");
+  runner.on_run_event(step, {{{1, 1, 1}, 1}, run_started{1}});
+  pass(30s);
+  CAF_CHECK_EQUAL(named, 1);
+  step.now += 10s;
+  step.boot_time += 10s;
+  pass(30s);
+  CAF_CHECK_EQUAL(named, 2);
 }
 
 CAF_TEST(exclusive work from a quiet shard starts only after a renewal) {
