@@ -6,6 +6,7 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -33,9 +34,13 @@ bool is_usable_offer(const table_view& view, const proto::TaskRow& row,
   if (!ended || ended->node() != node)
     return false;
   auto why = ended->reason();
-  return why == proto::NODE_GONE || why == proto::LEASE_EXPIRED
-         || (!offer.has_command()
-             && (why == proto::NODE_STOPPED || ended->has_unsaved_work()));
+  if (why == proto::NODE_GONE || why == proto::LEASE_EXPIRED)
+    return true;
+  // An assignment that counts as lost may only have been late.
+  if (offer.has_command())
+    return why == proto::NEVER_STARTED
+           && get_format(view) >= lasting_changes_format;
+  return why == proto::NODE_STOPPED || ended->has_unsaved_work();
 }
 
 } // namespace coppice

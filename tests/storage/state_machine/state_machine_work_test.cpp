@@ -416,6 +416,18 @@ CAF_TEST(an offer counts until a later attempt has saved) {
   CAF_CHECK(offer(2, false) && leased.reusable_from() == 2);
 }
 
+CAF_TEST(a command whose assignment was taken for lost can be offered) {
+  use_format(kept_changes_format);
+  begin();
+  auto lost = failure(proto::NEVER_STARTED);
+  lost.set_started(false);
+  finish(lost);
+  CAF_CHECK(!offer(1, true));
+  use_format(lasting_changes_format);
+  CAF_CHECK(!offer(1, false));
+  CAF_CHECK(offer(1, true) && leased.reusable_from() == 1);
+}
+
 CAF_TEST(a cancelled task uses an offer after a retry unless that is fresh) {
   use_format(offers_format);
   for (auto is_fresh : {false, true}) {
