@@ -18,8 +18,10 @@ inline void check_run_laws(const table_view& view, size_t max_row_bytes = 128) {
                && job.waiting() + job.leased() == 0,
              "only an active run without active jobs is queued");
     demand(job.renewed() <= row.attempt(), "a spec is renewed for a round");
-    demand(row.ByteSizeLong() - row.warning().size() <= max_row_bytes,
-           "a row is small, apart from the warning of a part");
+    auto ends = row.gang().own_end().ByteSizeLong()
+                + row.gang().deciding_end().ByteSizeLong();
+    demand(row.ByteSizeLong() - row.warning().size() - ends <= max_row_bytes,
+           "a row is small, apart from a warning and the ends of ranks");
     auto run = row.in_run() ? get_parent(view, id, row) : std::nullopt;
     if (run && run->reason() == proto::TOO_LATE && run->attempt() == 1)
       demand(row.has_job() || row.tries() == 0, "no job of a late run has run");
