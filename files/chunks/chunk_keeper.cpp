@@ -118,6 +118,7 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
                                          uint64_t last_chunk) {
   auto until = keeper_clock::now() + max_fetch_time;
   auto is_due = [&] { return keeper_clock::now() >= until; };
+  auto may_batch = true;
   while (complete_to_ < last_chunk) {
     auto page = rows_after(complete_to_);
     if (!page)
@@ -132,14 +133,11 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
         if (x.number() > settled_to_)
           break;
         done = count_missing_bytes(how, settled_to_.value_or(0));
-        auto data = fetch_from_peers(how, chunks_->snapshot(), x, 0, x.size());
-        if (!data && data.error().code == ec::not_found)
-          absent.push_back(x);
-        else if (done)
-          done = data ? chunks_->folder.put(x, data.value()) : data.error();
+        may_batch = may_batch && fetch_batch(how, page.value(), x.number());
+        if (done && !chunks_->folder.has(x))
+          done = fetch_one(how, x, absent);
         if (!done)
           break;
-        missing_bytes_ -= std::min<uint64_t>(missing_bytes_, x.size());
       }
       lost_.erase(x.number());
       reached = x.number();
@@ -155,6 +153,39 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
       return has_advanced;
   }
   return false;
+}
+
+bool chunk_keeper::fetch_batch(const file_access& how,
+                               const proto::SweepFilesReply& rows,
+                               uint64_t first) {
+  row_list xs;
+  batch_room room{{max_message_objects, large_chunk_bytes}};
+  for (auto& x : rows.objects())
+    if (!room.is_full() && x.number() >= first && x.number() <= settled_to_
+        && !chunks_->folder.has(x) && room.take(x.size()))
+      xs.push_back(x);
+  if (xs.size() < 2)
+    return true;
+  auto data = fetch_together(how, chunks_->snapshot(), xs);
+  for (size_t i = 0; i < data.size(); ++i) {
+    if (!chunks_->folder.put(xs[i], data[i]))
+      return false;
+    missing_bytes_ -= std::min<uint64_t>(missing_bytes_, xs[i].size());
+  }
+  return !data.empty();
+}
+
+result<> chunk_keeper::fetch_one(const file_access& how,
+                                 const proto::FileObject& x, row_list& absent) {
+  auto data = fetch_from_peers(how, chunks_->snapshot(), x, 0, x.size());
+  if (!data && data.error().code == ec::not_found)
+    absent.push_back(x);
+  else if (auto done
+           = data ? chunks_->folder.put(x, data.value()) : data.error();
+           !done)
+    return done;
+  missing_bytes_ -= std::min<uint64_t>(missing_bytes_, x.size());
+  return ok();
 }
 
 result<> chunk_keeper::count_missing_bytes(const file_access& how,

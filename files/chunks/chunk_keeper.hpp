@@ -54,6 +54,16 @@ private:
   /// @returns Whether it has stopped only because its time was up.
   result<bool> fetch_missing(const file_access& how, uint64_t last_chunk);
 
+  /// Fetches the next missing chunks in *rows*, starting at *first*, if several
+  /// fit into one batch. A long link would otherwise be idle most of the time.
+  /// @returns False if that has failed.
+  bool fetch_batch(const file_access& how, const proto::SweepFilesReply& rows,
+                   uint64_t first);
+
+  /// Fetches one chunk from any manager, or adds it to *absent* if it is gone.
+  result<> fetch_one(const file_access& how, const proto::FileObject& x,
+                     row_list& absent);
+
   /// Adds the missing chunks after `counted_to_` to `missing_bytes_`.
   result<> count_missing_bytes(const file_access& how, uint64_t last_chunk);
 

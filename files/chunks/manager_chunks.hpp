@@ -13,6 +13,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -41,5 +42,12 @@ using manager_chunks_ptr = std::shared_ptr<manager_chunks>;
 result<std::string>
 fetch_from_peers(const file_access& how, const chunk_cluster& cluster,
                  const proto::FileObject& x, uint32_t offset, uint32_t size);
+
+/// Reads whole chunks from one other manager, without a round trip for each.
+/// @pre *xs* is not empty, and is sorted by number.
+/// @returns Nothing unless that manager has delivered all of them.
+std::vector<std::string>
+fetch_together(const file_access& how, const chunk_cluster& cluster,
+               const std::vector<proto::FileObject>& xs);
 
 } // namespace coppice

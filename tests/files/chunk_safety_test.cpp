@@ -201,3 +201,23 @@ CAF_TEST(the simulation loses files without the gate) {
   }
   CAF_CHECK(is_lost);
 }
+
+CAF_TEST(an empty manager fetches many small chunks in each round trip) {
+  simulated_managers world;
+  temp_folder folder;
+  for (auto i = 0; i < 20; ++i)
+    write_text(folder.path() / std::to_string(i),
+               std::string(i % 2 == 0 ? 300'000 : 70'000, char('a' + i)));
+  unwrap(store_files(world.worker_access(),
+                     unwrap(scan_files({{folder.path(), ""}}, {})).files));
+  for (auto [id, votes] : world.members)
+    world.run_keeper(id);
+  auto empty = world.add_disk(4);
+  auto& chunks = *world.managers.at(empty).chunks;
+  for (auto round = 0; round < 20; ++round)
+    world.run_keeper(empty);
+  CAF_CHECK_EQUAL(chunks.snapshot().chunks_to,
+                  world.managers.at(world.leader).chunks->snapshot().chunks_to);
+  CAF_CHECK_EQUAL(world.managers.at(empty).keeper->trouble(), "");
+  CAF_CHECK_EQUAL(world.chunk_round_trips, 1u);
+}

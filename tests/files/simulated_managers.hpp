@@ -110,7 +110,10 @@ public:
       return;
     refresh_view_of(id);
     auto how = access();
-    how.ask = [this](auto xs) { return serve_each(xs, false); };
+    how.ask = [this](auto xs) {
+      chunk_round_trips += xs.at(0).has_chunks() ? 1 : 0;
+      return serve_each(xs, false);
+    };
     managers.at(id).keeper->run_round(how, now());
   }
 
@@ -136,6 +139,9 @@ public:
 
   /// Chance in percent that a request to another manager is lost.
   uint32_t loss = 0;
+
+  /// How often a keeper has waited for the chunks of another manager.
+  size_t chunk_round_trips = 0;
 
   std::minstd_rand rng;
 
