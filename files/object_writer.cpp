@@ -9,6 +9,7 @@
 #include "runtime/text/size_text.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <random>
 #include <set>
 #include <utility>
@@ -22,9 +23,19 @@ namespace {
 /// keys and definitions rely on.
 constexpr uint64_t max_small_chunked_tree_bytes = uint64_t{256} << 20;
 
-/// Maximum tries to send a chunk in parts. The parts are lost if the leader
+/// How often the parts of a chunk are sent again. They are lost if the leader
 /// changes before the chunk is committed.
-constexpr int max_part_rounds = 3;
+constexpr int max_part_repeats = 2;
+
+std::vector<proto::Request>
+commit_requests(const std::vector<proto::FileObject>& xs) {
+  std::vector<proto::FileObject> rows;
+  for (auto& x : xs) {
+    rows.emplace_back().set_id(x.id());
+    rows.back().set_size(x.size());
+  }
+  return store_requests(std::move(rows), false);
+}
 
 uint64_t random_upload_number() {
   std::random_device source;
@@ -47,6 +58,15 @@ result<object_writer> object_writer::open(const file_access& how) {
 }
 
 result<> object_writer::put(std::vector<proto::FileObject> xs) {
+  auto done = put_unflushed(std::move(xs));
+  return done ? flush() : done;
+}
+
+result<> object_writer::flush() {
+  return uncommitted_.empty() ? result<>{ok()} : send_in_parts({});
+}
+
+result<> object_writer::put_unflushed(std::vector<proto::FileObject> xs) {
   // Touch the objects uploaded so far, so that they are not collected. Nothing
   // refers to them until the upload ends, which may take long.
   if (clock::now() - last_touched_at_
@@ -62,6 +82,8 @@ result<> object_writer::put(std::vector<proto::FileObject> xs) {
     return missing.error();
   kept_.insert(kept_.end(), ids.begin(), ids.end());
   std::set<std::string> wanted{missing.value().begin(), missing.value().end()};
+  for (auto& x : uncommitted_)
+    wanted.erase(x.id());
   std::erase_if(xs, [&](auto& x) { return wanted.erase(x.id()) == 0; });
   if (xs.empty())
     return ok();
@@ -114,18 +136,30 @@ result<> object_writer::put_chunks(std::vector<proto::FileObject> xs) {
   return done ? send(std::move(xs)) : done;
 }
 
+result<> object_writer::send_in_parts(std::vector<proto::FileObject> xs) {
+  auto requests = commit_requests(uncommitted_);
+  std::ranges::move(part_requests(xs), std::back_inserter(requests));
+  auto earlier = std::exchange(uncommitted_, std::move(xs));
+  auto done = ask(std::move(requests));
+  if (done)
+    return ok();
+  if (done.error().code != ec::not_found)
+    return done.error();
+  std::ranges::move(std::exchange(uncommitted_, {}),
+                    std::back_inserter(earlier));
+  return repeat_parts(earlier);
+}
+
 result<>
-object_writer::send_in_parts(const std::vector<proto::FileObject>& xs) const {
-  std::vector<proto::FileObject> rows;
-  for (auto& x : xs) {
-    rows.emplace_back().set_id(x.id());
-    rows.back().set_size(x.size());
-  }
+object_writer::repeat_parts(const std::vector<proto::FileObject>& xs) const {
   for (auto round = 1;; ++round) {
-    auto parts = ask(part_requests(xs));
-    auto done = parts ? send(rows) : parts.error();
-    if (done || done.error().code != ec::not_found || round == max_part_rounds)
-      return done;
+    auto done = ask(part_requests(xs));
+    if (done)
+      done = ask(commit_requests(xs));
+    if (done)
+      return ok();
+    if (done.error().code != ec::not_found || round == max_part_repeats)
+      return done.error();
   }
 }
 

@@ -25,6 +25,12 @@ public:
   /// @returns `not_found` if an object that they refer to is missing.
   result<> put(std::vector<proto::FileObject> xs);
 
+  /// Like `put`, but large chunks become durable only with the next call, or
+  /// with `flush`. So a long link is not idle while the managers commit them.
+  result<> put_unflushed(std::vector<proto::FileObject> xs);
+
+  result<> flush();
+
   /// Returns the size that the chunks of a tree of this size should have.
   uint32_t chunk_bytes(uint64_t tree_bytes) const;
 
@@ -56,8 +62,12 @@ private:
 
   result<> put_chunks(std::vector<proto::FileObject> xs);
 
-  /// Sends large chunks in parts, which the managers write to files.
-  result<> send_in_parts(const std::vector<proto::FileObject>& xs) const;
+  /// Sends large chunks in parts, which the managers write to files, and
+  /// commits those of the previous call meanwhile.
+  result<> send_in_parts(std::vector<proto::FileObject> xs);
+
+  /// Sends the parts of chunks again, and commits them.
+  result<> repeat_parts(const std::vector<proto::FileObject>& xs) const;
 
   /// Uploads chunks to the bucket, and replaces their data in *xs* with their
   /// location.
@@ -79,6 +89,9 @@ private:
   /// Ids of all objects of this upload, and when they were last touched.
   std::vector<std::string> kept_;
   clock::time_point last_touched_at_ = clock::now();
+
+  /// The chunks whose parts were sent last, with their data.
+  std::vector<proto::FileObject> uncommitted_;
 
   uint64_t sent_bytes_ = 0;
 };

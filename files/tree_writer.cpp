@@ -211,11 +211,11 @@ result<> put_chunks(const file_access& how, object_writer& to,
       done += x.size();
     // Read and hash the next batch during the upload, if a thread is available.
     auto next = std::async(read);
-    if (auto okay = to.put(std::move(batch.value())); !okay)
+    if (auto okay = to.put_unflushed(std::move(batch.value())); !okay)
       return okay;
     batch = next.get();
   }
-  return batch ? result<>{ok()} : batch.error();
+  return batch ? to.flush() : batch.error();
 }
 
 } // namespace

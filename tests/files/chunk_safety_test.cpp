@@ -5,6 +5,7 @@
 // collection. COPPICE_SEEDS=N runs more seeds.
 
 #include "files/collector.hpp"
+#include "files/object_writer.hpp"
 #include "runtime/os/files.hpp"
 #include "tests/files/simulated_managers.hpp"
 #include "tests/support/seeds.hpp"
@@ -220,4 +221,32 @@ CAF_TEST(an empty manager fetches many small chunks in each round trip) {
                   world.managers.at(world.leader).chunks->snapshot().chunks_to);
   CAF_CHECK_EQUAL(world.managers.at(empty).keeper->trouble(), "");
   CAF_CHECK_EQUAL(world.chunk_round_trips, 1u);
+}
+
+CAF_TEST(a batch is committed beside the next one even if a leader dies) {
+  for (auto leader_dies : {false, true}) {
+    simulated_managers world;
+    auto how = world.worker_access();
+    auto to = unwrap(object_writer::open(how));
+    auto first = make_object(object_kind::chunk, std::string(70'000, 'a'));
+    auto second = make_object(object_kind::chunk, std::string(70'000, 'b'));
+    auto is_stored = [&](auto& x) {
+      auto found = read_objects(how, {x.id()});
+      return found && found.value().at(0) == x.data();
+    };
+    CAF_REQUIRE(to.put_unflushed({first}));
+    CAF_CHECK(!is_stored(first));
+    if (leader_dies) {
+      // The others have not got the parts.
+      for (auto& [id, x] : world.managers)
+        x.chunks->folder.remove_abandoned(std::chrono::seconds{-1});
+      world.crash(world.leader);
+    }
+    CAF_REQUIRE(to.put_unflushed({first, second}));
+    CAF_CHECK(is_stored(first));
+    CAF_CHECK_EQUAL(is_stored(second), leader_dies);
+    CAF_REQUIRE(to.flush());
+    CAF_CHECK(is_stored(second));
+    CAF_CHECK_EQUAL(to.sent_bytes(), 140'000u);
+  }
 }
