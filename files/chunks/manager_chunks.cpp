@@ -6,6 +6,7 @@
 #include "runtime/files/file_object.hpp"
 
 #include <algorithm>
+#include <utility>
 #include <vector>
 
 namespace coppice {
@@ -31,31 +32,38 @@ std::vector<uint64_t> peers_for(const chunk_cluster& cluster,
   return peers;
 }
 
-void add_reads(std::vector<proto::Request>& requests, uint64_t member,
-               const proto::FileObject& x, uint32_t offset, uint32_t size) {
-  for (uint32_t at = 0; at < size; at += max_message_data) {
-    auto& y = *requests.emplace_back().mutable_chunks();
-    y.set_member(member);
-    *y.mutable_read() = x;
-    y.set_offset(offset + at);
-    y.set_size(std::min(size - at, max_message_data));
-  }
-}
+struct chunk_range {
+  const proto::FileObject& chunk;
+  uint32_t offset;
+  uint32_t size;
+};
 
-result<std::string> fetch_from_peer(const file_access& how, uint64_t member,
-                                    const proto::FileObject& x, uint32_t offset,
-                                    uint32_t size) {
+/// Returns the data of each of *ranges*. All requests are sent at once.
+result<std::vector<std::string>>
+fetch_from_peer(const file_access& how, uint64_t member,
+                const std::vector<chunk_range>& ranges) {
   std::vector<proto::Request> requests;
-  add_reads(requests, member, x, offset, size);
+  for (auto& [chunk, offset, size] : ranges)
+    for (uint32_t at = 0; at < size; at += max_message_data) {
+      auto& x = *requests.emplace_back().mutable_chunks();
+      x.set_member(member);
+      *x.mutable_read() = chunk;
+      x.set_offset(offset + at);
+      x.set_size(std::min(size - at, max_message_data));
+    }
   auto replies = ask_all(how, std::move(requests));
   if (!replies)
     return replies.error();
-  std::string out;
-  for (auto& reply : replies.value())
-    out += reply.chunks().data();
-  // For a partial range, the reader verifies the assembled chunk.
-  if (out.size() != size || (size == x.size() && !is_whole(x, out)))
-    return error{ec::unreachable, "a chunk was damaged in transit"};
+  std::vector<std::string> out;
+  auto next = replies.value().begin();
+  for (auto& [chunk, offset, size] : ranges) {
+    auto& data = out.emplace_back();
+    for (uint32_t at = 0; at < size; at += max_message_data)
+      data += (next++)->chunks().data();
+    // For a partial range, the reader verifies the assembled chunk.
+    if (data.size() != size || (size == chunk.size() && !is_whole(chunk, data)))
+      return error{ec::unreachable, "a chunk was damaged in transit"};
+  }
   return out;
 }
 
@@ -77,9 +85,9 @@ fetch_from_peers(const file_access& how, const chunk_cluster& cluster,
   error why{ec::unreachable,
             "no manager that stores this chunk of a file is connected"};
   for (auto member : peers) {
-    auto data = fetch_from_peer(how, member, x, offset, size);
+    auto data = fetch_from_peer(how, member, {{x, offset, size}});
     if (data)
-      return data;
+      return std::move(data.value().front());
     if (data.error().code == ec::not_found)
       lacking.push_back(member);
     else
@@ -96,22 +104,11 @@ fetch_together(const file_access& how, const chunk_cluster& cluster,
   auto peers = peers_for(cluster, xs.back());
   if (peers.empty())
     return {};
-  std::vector<proto::Request> requests;
+  std::vector<chunk_range> ranges;
   for (auto& x : xs)
-    add_reads(requests, peers.front(), x, 0, x.size());
-  auto replies = ask_all(how, std::move(requests));
-  if (!replies)
-    return {};
-  std::vector<std::string> out;
-  auto next = replies.value().begin();
-  for (auto& x : xs) {
-    auto& data = out.emplace_back();
-    for (uint32_t at = 0; at < x.size(); at += max_message_data)
-      data += (next++)->chunks().data();
-    if (data.size() != x.size() || !is_whole(x, data))
-      return {};
-  }
-  return out;
+    ranges.push_back({x, 0, x.size()});
+  auto data = fetch_from_peer(how, peers.front(), ranges);
+  return data ? std::move(data.value()) : std::vector<std::string>{};
 }
 
 } // namespace coppice
