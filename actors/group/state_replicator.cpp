@@ -66,6 +66,7 @@ result<> state_replicator_state::init(state_replicator_options xs,
     lose_tables(*why);
   share_members();
   is_founder = !options.raft.voters.empty() && shard_count() == 0;
+  started_at = self->clock().now();
   cutter.emplace(options.max_part_bytes);
   joiner.emplace(options.max_message_bytes);
   schedule_tick(self, options.tick);
@@ -200,7 +201,7 @@ void state_replicator_state::on_tick() {
   if (care.has_lost_log)
     return;
   yield_lead();
-  look_after_clock();
+  tell_listener();
   if (member->has_tables())
     store->flush_due(now);
   look_after_tables();
@@ -413,9 +414,10 @@ void state_replicator_state::answer_barriers(uint64_t applied) {
 
 void state_replicator_state::tell_listener() {
   look_after_clock(); // A new leader's actors ask for the time.
-  auto now
-    = lead_change{member->term(), member->leader(), member->ready_to_lead(),
-                  member->alone(), options.group};
+  auto is_ready = member->ready_to_lead()
+                  && ((told && told->ready) || !awaits_first_format());
+  auto now = lead_change{member->term(), member->leader(), is_ready,
+                         member->alone(), options.group};
   if (!listener)
     return;
   if (std::exchange(roster_changed, false)) {

@@ -212,8 +212,21 @@ struct state_replicator_state {
 
   void tell_roster();
 
+  /// Returns the newest table format that this group may use; 0 if that is not
+  /// known, as while a member of the cluster group is absent.
+  uint32_t common_format() const;
+
+  /// Returns whether this member founded the group, whose tables still have the
+  /// initial format.
+  bool is_new() const;
+
+  /// Returns whether a new group is about to get a newer format. Until then it
+  /// serves nothing, because the initial format would drop facts such as the
+  /// owner of a task.
+  bool awaits_first_format() const;
+
   /// Proposes a newer table format, if all members know it.
-  void review_format(const std::vector<member_record>& members);
+  void review_format();
 
   /// Records whether an entry may change the roster.
   void note_roster(const proto::Entry& x);
@@ -430,8 +443,11 @@ struct state_replicator_state {
   /// Since when all members know a newer format than that of the tables.
   std::optional<caf::actor_clock::time_point> upgradable;
 
-  /// In the cluster group: this start is one of those that founded it.
+  /// This member is a founder of the group. In the cluster group, this start is
+  /// also one of those that founded it.
   bool is_founder = false;
+
+  caf::actor_clock::time_point started_at;
 
   caf::actor_clock::time_point reviewed;
 

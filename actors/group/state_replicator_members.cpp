@@ -303,12 +303,15 @@ result<> state_replicator_state::review_members() {
   auto now = self->clock().now();
   if (now < reviewed + options.review || !member->ready_to_lead())
     return ok();
+  // Shards start with the format that the cluster has when they are recorded.
+  if (awaits_first_format() && common_format() == 0)
+    return ok();
   reviewed = now;
   share_members();
   auto members = member->members();
   if (!members)
     return members.as_failure();
-  review_format(members.value());
+  review_format();
   if (is_cluster())
     record_shards();
   if (options.managers.empty())
@@ -336,36 +339,6 @@ result<> state_replicator_state::review_members() {
     stuck = member->change_members(std::move(*next), now).has_value() || stuck;
   }
   return ok();
-}
-
-void state_replicator_state::review_format(
-  const std::vector<member_record>& members) {
-  auto known = std::min(tables_format, is_cluster() ? options.newest_format()
-                                                    : options.format);
-  // Only the cluster group waits for absent members: a manager that does not
-  // know its format cannot connect again.
-  for (auto& x : members) {
-    if (auto to = peers.find(x.id); to != peers.end())
-      known = std::min(known, to->second.format);
-    else if (x.id != options.raft.id && is_cluster())
-      known = 0;
-  }
-  if (known <= format)
-    return upgradable.reset();
-  auto now = self->clock().now();
-  if (!upgradable)
-    upgradable = now;
-  // A new cluster has no older version to go back to, and shards follow. Its
-  // last founder may connect after the shards were made.
-  auto is_new = is_founder && format == first_tables_format;
-  auto waits = is_cluster() && shard_count() > 0 && !is_new;
-  if (waits && now - *upgradable < options.upgrade_after)
-    return;
-  if (waits)
-    log::info("all managers know format {}: the cluster uses it from now on, "
-              "and refuses managers whose version of Coppice does not know it",
-              known);
-  static_cast<void>(member->propose_format(known)); // The next review retries.
 }
 
 void state_replicator_state::record_managers(const roster_rows& xs) {

@@ -93,6 +93,27 @@ struct fixture : manager_fixture {
     return answers;
   }
 
+  /// Records the format of the tables each time that the replicator becomes
+  /// ready.
+  std::shared_ptr<std::vector<uint32_t>> formats_when_ready() {
+    auto out = std::make_shared<std::vector<uint32_t>>();
+    auto listen
+      = [this, out](caf::event_based_actor* me, int) -> caf::behavior {
+      me->set_default_handler(caf::drop);
+      return {[this, out](const lead_change& x) {
+        if (x.ready)
+          out->push_back(
+            unwrap(store->read([](const table_view& view, uint64_t) {
+              return get_format(view);
+            })));
+      }};
+    };
+    self->send(replicator,
+               caf::actor_cast<lead_listener>(sys.spawn(listen, 0)));
+    consume_messages();
+    return out;
+  }
+
   group_time time() const {
     return unwrap(store->read(
       [](const table_view& view, uint64_t) { return get_time(view); }));
@@ -194,6 +215,43 @@ CAF_TEST(only the first format of a new cluster comes without a wait) {
       [](const table_view& view, uint64_t) { return get_format(view); });
     CAF_CHECK_EQUAL(used.value(), 5u);
   }
+}
+
+CAF_TEST(a new shard is ready only when it has the format of its cluster) {
+  format = 1;
+  start_log();
+  auto formats = formats_when_ready();
+  pass(1s);
+  CAF_CHECK_EQUAL(*formats, std::vector{tables_format});
+}
+
+CAF_TEST(a shard stays ready while it leaves the first format) {
+  format = replicator_options.format = 1;
+  start_log();
+  auto formats = formats_when_ready();
+  self->send(replicator, cluster_facts{{}, 1, tables_format});
+  pass(1s);
+  CAF_CHECK_EQUAL(*formats, std::vector{1u});
+}
+
+CAF_TEST(a new cluster makes its shards once its format is known or overdue) {
+  format = 1;
+  replicator_options.group = cluster_group;
+  replicator_options.shards = 1;
+  replicator_options.newest_format = [] { return 0; };
+  start_log();
+  auto formats = formats_when_ready();
+  auto count_shards = [this] {
+    return unwrap(store->read([](const table_view& view, uint64_t) {
+      return get_shards(view).size();
+    }));
+  };
+  pass(9s);
+  CAF_CHECK(formats->empty());
+  CAF_CHECK_EQUAL(count_shards(), 0u);
+  pass(2s);
+  CAF_CHECK_EQUAL(*formats, std::vector{1u});
+  CAF_CHECK_EQUAL(count_shards(), 1u);
 }
 
 CAF_TEST(text that is not UTF - 8 stops nobody) {
