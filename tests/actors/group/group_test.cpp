@@ -16,7 +16,7 @@ namespace {
 /// through a listener that remembers the last `lead_info`.
 struct fixture : manager_fixture {
   fixture() {
-    store = unwrap(tables::open(folder.path() / "tables", quick_tables()));
+    store = unwrap(tables::open(folder.path() / "tables", tables_setup()));
     start_cluster();
     centre
       = sys.spawn(information_centre, centre_options, cluster_store, cluster);
@@ -33,7 +33,7 @@ struct fixture : manager_fixture {
     options.threads = false;
     options.reopen = [this] {
       return std::shared_ptr{
-        unwrap(tables::open(folder.path() / "tables", quick_tables()))};
+        unwrap(tables::open(folder.path() / "tables", tables_setup()))};
     };
     auto listen = [this](caf::event_based_actor* me, int) -> caf::behavior {
       me->set_default_handler(caf::drop);

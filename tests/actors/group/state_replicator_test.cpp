@@ -93,20 +93,21 @@ struct fixture : manager_fixture {
     return answers;
   }
 
+  uint32_t stored_format() const {
+    return unwrap(store->read(
+      [](const table_view& view, uint64_t) { return get_format(view); }));
+  }
+
   /// Records the format of the tables each time that the replicator becomes
   /// ready.
   std::shared_ptr<std::vector<uint32_t>> formats_when_ready() {
     auto out = std::make_shared<std::vector<uint32_t>>();
-    auto listen
-      = [this, out](caf::event_based_actor* me, int) -> caf::behavior {
-      me->set_default_handler(caf::drop);
-      return {[this, out](const lead_change& x) {
-        if (x.ready)
-          out->push_back(
-            unwrap(store->read([](const table_view& view, uint64_t) {
-              return get_format(view);
-            })));
-      }};
+    auto listen = [this, out](caf::event_based_actor*, int) -> caf::behavior {
+      return {[](const group_roster&) {},
+              [this, out](const lead_change& x) {
+                if (x.ready)
+                  out->push_back(stored_format());
+              }};
     };
     self->send(replicator,
                caf::actor_cast<lead_listener>(sys.spawn(listen, 0)));
@@ -231,6 +232,7 @@ CAF_TEST(a shard stays ready while it leaves the first format) {
   auto formats = formats_when_ready();
   self->send(replicator, cluster_facts{{}, 1, tables_format});
   pass(1s);
+  CAF_CHECK_EQUAL(stored_format(), tables_format);
   CAF_CHECK_EQUAL(*formats, std::vector{1u});
 }
 
