@@ -232,7 +232,13 @@ crowd::~crowd() {
 }
 
 void crowd::connect(const std::string& host, uint16_t port) {
-  auto found = sys_.middleman().remote_actor<directory_actor>(host, port);
+  auto dial = [&] {
+    return sys_.middleman().remote_actor<directory_actor>(host, port);
+  };
+  auto found = dial();
+  // CAF can report a timeout during the handshake, long before the limit.
+  for (auto tries = 0; !found && tries < 10; ++tries)
+    found = dial();
   if (!found)
     throw std::runtime_error{"no manager: " + sys_.render(found.error())};
   const std::lock_guard guard{mutex_};
