@@ -295,8 +295,14 @@ CAF_TEST(the end of the directory is noticed while the connection stays up) {
 CAF_TEST(an answer from another node is passed on) {
   fake_node leader{always("leader")};
   fake_node node{always("n1")};
-  auto remote = node.system().middleman().remote_actor<api_actor>(
-    "127.0.0.1", leader.port());
+  auto dial = [&] {
+    return node.system().middleman().remote_actor<api_actor>("127.0.0.1",
+                                                             leader.port());
+  };
+  auto remote = dial();
+  // CAF can report a timeout during the handshake, long before the limit.
+  if (!remote && remote.error() == caf::sec::connection_timeout)
+    remote = dial();
   CAF_REQUIRE(remote);
   published_actor api{
     node,
