@@ -102,7 +102,7 @@ void check_drop(const user_record& user, const proto::Task& task,
       || next == user.executions.end() || !task.spec().pools().empty()
       || task.has_gang())
     return;
-  // Such a command cannot be adopted, so it ends with its executor.
+  // Nobody adopts a command with `endsWithNode`, so it ends with its executor.
   if (task.spec().exec().ends_with_node() && has_killed_actors(x.node))
     return;
   auto has_other_cause = std::ranges::any_of(task.attempts(), [&](auto& y) {
