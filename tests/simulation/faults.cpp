@@ -185,6 +185,13 @@ void add_kills(const proto::TreePart& part, const proto::Request& above,
     }
 }
 
+/// Marks the commands that have run on the victim at any time *since*.
+void note_lost_executor(const strike& x, duration since) {
+  for (auto& [number, user] : x.all.book.users)
+    for (auto& y : user.executions)
+      y.has_lost_executor |= y.node == x.victim.name() && y.ended_at >= since;
+}
+
 void kill_actors(const strike& x) {
   for (auto i = 0; i < 3; ++i) {
     proto::Request request;
@@ -199,7 +206,10 @@ void kill_actors(const strike& x) {
     auto& chosen = kills[below(kills.size())];
     record(whole_cluster, "  " + chosen.part().ShortDebugString());
     expect_killed_actors(x.victim.name());
+    auto asked_at = now();
     x.all.ask(chosen);
+    if (chosen.part().path(0) == "worker")
+      note_lost_executor(x, asked_at);
     sleep_for(x.length / 3);
   }
 }

@@ -60,6 +60,8 @@ struct execution {
   /// Its worker has killed it because it had no lease.
   bool is_dropped = false;
   bool was_adopted = false;
+  /// While it ran, a user has killed its WORKER, or an actor below that.
+  bool has_lost_executor = false;
 };
 
 /// An acknowledged change of the command, its inputs or its variables.

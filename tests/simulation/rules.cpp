@@ -103,7 +103,7 @@ void check_drop(const user_record& user, const proto::Task& task,
       || task.has_gang())
     return;
   // Nobody adopts a command with `endsWithNode`, so it ends with its executor.
-  if (task.spec().exec().ends_with_node() && has_killed_actors(x.node))
+  if (task.spec().exec().ends_with_node() && x.has_lost_executor)
     return;
   auto has_other_cause = std::ranges::any_of(task.attempts(), [&](auto& y) {
     return y.number() >= x.attempt && y.number() <= next->attempt

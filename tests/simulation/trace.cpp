@@ -77,14 +77,10 @@ void expect_killed_actors(const std::string& node) {
   trace.nodes_with_kills.insert(node);
 }
 
-bool has_killed_actors(const std::string& node) {
-  return trace.nodes_with_kills.contains(node);
-}
-
 bool follows_from_kill(const std::string& text) {
   constexpr std::array causes{"it was killed", "failed while it held commands",
                               "exclusive attempts of the previous executor"};
-  return has_killed_actors(this_process().name)
+  return trace.nodes_with_kills.contains(this_process().name)
          && std::ranges::any_of(
            causes, [&](auto* x) { return text.find(x) != std::string::npos; });
 }

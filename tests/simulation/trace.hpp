@@ -42,8 +42,6 @@ inline void require(bool holds, int rule, uint32_t subject,
 /// Records that a user kills actors of *node*.
 void expect_killed_actors(const std::string& node);
 
-bool has_killed_actors(const std::string& node);
-
 /// Returns whether *text* reports a failure of this process that such a kill
 /// has caused.
 bool follows_from_kill(const std::string& text);
