@@ -73,6 +73,11 @@ struct acknowledged_change {
 
 /// Each user submits one task, distributed job or run.
 struct user_record {
+  /// Several users have the same name, which is not authenticated.
+  std::string owner() const {
+    return "person" + std::to_string(number % 3) + '?';
+  }
+
   uint32_t number = 0;
   std::string id{};
   /// As submitted.

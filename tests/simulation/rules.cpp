@@ -192,6 +192,8 @@ void check_tasks(const ledger& book, const user_record& user,
   for (auto& task : tasks) {
     require(has_ended(task.state()), 1, user.number,
             task.id() + " has not ended");
+    require(task.owner() == user.owner(), 1, user.number,
+            task.id() + " belongs to '" + task.owner() + "'");
     auto successes = std::ranges::count(task.attempts(), proto::SUCCEEDED,
                                         &proto::Attempt::outcome);
     // The retry of a run may repeat its jobs.

@@ -3,6 +3,7 @@
 
 #include "tests/simulation/user.hpp"
 
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
@@ -76,7 +77,8 @@ private:
     sleep_for(between(0s, percent(30) ? 20ms : 3s));
   }
 
-  proto::Reply send(const proto::Request& x) {
+  proto::Reply send(proto::Request x) {
+    x.set_by(author_for(self_.owner()));
     record(self_.number, "asks " + x.ShortDebugString());
     auto out = target_.insist(x);
     record(self_.number, "gets " + out.ShortDebugString());
@@ -92,6 +94,7 @@ private:
                        ? to_milliseconds(spec.timeouts().attempt())
                        : never);
     proto::Request request;
+    request.set_by(author_for(self_.owner()));
     request.mutable_submit()->add_specs(spec.SerializeAsString());
     auto reply = target_.insist(request);
     for (; self_.id.empty() && must_submit_later(reply);
