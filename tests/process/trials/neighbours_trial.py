@@ -215,9 +215,10 @@ def check_runaway_files(x):
 
 def check_budgets(x):
     """All shards share the budget for kept folders, and the largest user pays."""
-    def fail(who, size, *options):
-        script = f"head -c {size} /dev/zero >file; false"
-        return x.run("run", "--wait", "--attempts=1", *options, "--", "sh", "-c", script, client=who).stdout.strip()
+    def fail(who, size):
+        words = "run", "--wait", "--attempts=1", "--", "sh", "-c", f"head -c {size} /dev/zero >file; false"
+        # After a full disk, each shard refuses tasks until its own next look at the disk.
+        return eventually(lambda: x.run(*words, client=who).stdout.strip(), "the submit")
 
     def is_kept(task):
         return x.run("files", task, "--attempt=last").returncode == 0
