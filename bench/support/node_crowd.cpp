@@ -237,8 +237,9 @@ void crowd::connect(const std::string& host, uint16_t port) {
   };
   auto found = dial();
   // CAF can report a timeout during the handshake, long before the limit.
-  for (auto tries = 0; !found && tries < 10; ++tries)
-    found = dial();
+  for (auto retries = 0; retries < 2; ++retries)
+    if (!found && found.error() == caf::sec::connection_timeout)
+      found = dial();
   if (!found)
     throw std::runtime_error{"no manager: " + sys_.render(found.error())};
   const std::lock_guard guard{mutex_};
