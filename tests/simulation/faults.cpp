@@ -185,7 +185,7 @@ void add_kills(const proto::TreePart& part, const proto::Request& above,
     }
 }
 
-/// Marks the commands that have run on the victim at any time *since*.
+/// Marks the victim's commands that had not ended before *since*.
 void note_lost_executor(const strike& x, duration since) {
   for (auto& [number, user] : x.all.book.users)
     for (auto& y : user.executions)

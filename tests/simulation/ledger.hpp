@@ -60,7 +60,7 @@ struct execution {
   /// Its worker has killed it because it had no lease.
   bool is_dropped = false;
   bool was_adopted = false;
-  /// While it ran, a user has killed its WORKER, or an actor below that.
+  /// The node's WORKER, or an actor below it, was killed while the command ran.
   bool has_lost_executor = false;
 };
 
