@@ -220,6 +220,9 @@ struct state_replicator_state {
   /// initial format.
   bool is_new() const;
 
+  /// Returns whether a new cluster has waited long enough for absent founders.
+  bool is_overdue() const;
+
   /// Returns whether a new group is about to get a newer format. Until then it
   /// serves nothing, because the initial format would drop facts such as the
   /// owner of a task.

@@ -12,7 +12,7 @@ namespace coppice {
 
 namespace {
 
-/// How long a new group waits for its format, such as for an absent founder.
+/// How long a new cluster waits to learn the format of an absent founder.
 constexpr auto first_format_patience = std::chrono::seconds{10};
 
 } // namespace
@@ -24,11 +24,14 @@ uint32_t state_replicator_state::common_format() const {
   auto out = std::min(tables_format,
                       is_cluster() ? options.newest_format() : options.format);
   // Only the cluster group waits for absent members: a manager that does not
-  // know its format cannot connect again.
+  // know its format cannot connect again. A new cluster takes that risk rather
+  // than start in the initial format.
+  auto awaits_absent
+    = is_cluster() && !(is_new() && is_overdue() && shard_count() == 0);
   for (auto& x : members.value()) {
     if (auto to = peers.find(x.id); to != peers.end())
       out = std::min(out, to->second.format);
-    else if (x.id != options.raft.id && is_cluster())
+    else if (x.id != options.raft.id && awaits_absent)
       return 0;
   }
   return out;
@@ -38,9 +41,15 @@ bool state_replicator_state::is_new() const {
   return is_founder && format == first_tables_format;
 }
 
+bool state_replicator_state::is_overdue() const {
+  return self->clock().now() >= started_at + first_format_patience;
+}
+
 bool state_replicator_state::awaits_first_format() const {
-  return is_new() && self->clock().now() < started_at + first_format_patience
-         && common_format() != first_tables_format;
+  if (!is_new())
+    return false;
+  auto known = common_format();
+  return known == 0 ? !is_overdue() : known > format;
 }
 
 void state_replicator_state::review_format() {

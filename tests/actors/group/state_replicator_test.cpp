@@ -256,6 +256,30 @@ CAF_TEST(a new cluster makes its shards once its format is known or overdue) {
   CAF_CHECK_EQUAL(count_shards(), 1u);
 }
 
+CAF_TEST(a new cluster gets its format although a founder stays away) {
+  format = 1;
+  replicator_options.group = cluster_group;
+  replicator_options.shards = 1;
+  replicator_options.raft.voters = {1, 2, 3};
+  start_log();
+  auto second = replicator_options;
+  second.raft.id = 2;
+  second.raft.election_timeout = 1h; // The first one leads.
+  cluster_store = unwrap(tables::open(folder.path() / "2", tables_setup()));
+  cluster = sys.spawn(state_replicator, second, cluster_disk, cluster_store);
+  auto link = [this](auto& from, uint64_t member, auto& to) {
+    self->send(from, peer_link_state{member, caf::actor_cast<peer_actor>(to),
+                                     tables_format});
+  };
+  link(replicator, 2, cluster);
+  link(cluster, 1, replicator);
+  auto formats = formats_when_ready();
+  pass(9s);
+  CAF_CHECK(formats->empty());
+  pass(2s);
+  CAF_CHECK_EQUAL(*formats, std::vector{tables_format});
+}
+
 CAF_TEST(text that is not UTF - 8 stops nobody) {
   start_log();
   auto x = register_command();
