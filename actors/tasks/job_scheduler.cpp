@@ -76,6 +76,8 @@ result<> job_scheduler_state::init(job_scheduler_options xs,
   options = xs;
   leads_since = self->clock().now();
   settled_at = leads_since + xs.settling;
+  if (xs.awaits_nodes)
+    arrivals.await_listing(xs.node, read_clock());
   if (xs.facts)
     on_facts(*xs.facts);
   bad_nodes = quarantine{xs.bad_nodes};
@@ -107,14 +109,19 @@ void job_scheduler_state::load_kinds() {
                to_string(loaded.error()));
 }
 
-void job_scheduler_state::learn_kind(const std::string& kind) {
+std::optional<std::string>
+job_scheduler_state::learn_kind(const std::string& kind) {
+  std::optional<std::string> awaited;
   auto loaded = store->read([&](const table_view& view, uint64_t) {
     if (auto known = get_kind(view, kind))
       kinds.add(std::move(*known));
+    else
+      awaited = arrivals.awaited(view, read_clock());
   });
   if (!loaded)
     log::error("{} cannot read the task kind '{}': {}", options.group, kind,
                to_string(loaded.error()));
+  return awaited;
 }
 
 // -- requests -----------------------------------------------------------------
@@ -174,6 +181,7 @@ void job_scheduler_state::on_nodes(const node_news& x) {
       recovered_ms.erase(row.start.node);
     refresh_offer(row.start);
   }
+  arrivals.update(*x.rows, read_clock());
   if (managers.update(*x.rows) || is_first)
     relabel_workers();
   review("it was stopped");

@@ -4,9 +4,11 @@
 #pragma once
 
 #include "actors/observed.hpp"
+#include "actors/tasks/job_scheduler_options.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
 #include "actors/tasks/task_messages.hpp"
 #include "actors/tasks/task_watches.hpp"
+#include "planning/arriving_workers.hpp"
 #include "planning/manager_labels.hpp"
 #include "planning/node_rule_review.hpp"
 #include "runtime/batch.hpp"
@@ -43,35 +45,6 @@ using job_scheduler_impl
   = local_job_scheduler_actor::extend<caf::reacts_to<atom::dispatch>,
                                       caf::reacts_to<atom::review>,
                                       caf::reacts_to<atom::tick>>;
-
-/// Start options of the JOB_SCHEDULER.
-struct job_scheduler_options {
-  /// Name of the shard, for the log.
-  std::string group = "shard-0";
-  /// Name of this node, for messages.
-  std::string node{};
-  /// Limit for each of the commands that a submit is cut into.
-  batch_limit command{1'000, size_t{128} << 10};
-  /// Maximum size of an encoded spec.
-  size_t max_payload_bytes = size_t{1} << 20;
-  /// Maximum number of tasks that one command leases. It is small, so that
-  /// workers run one batch while the next is picked and committed.
-  size_t max_leases = 250;
-  /// Maximum size of a message with assignments.
-  batch_limit max_assignments{1'000, size_t{8} << 20};
-  /// Rules for the quarantine of nodes.
-  quarantine_limits bad_nodes;
-  /// Forwards requests to the other shards; invalid in tests.
-  api_actor cluster{};
-  /// Whether to lease nothing before the list of nodes arrives, because a node
-  /// may be drained.
-  bool awaits_nodes = false;
-  /// What this manager knows of the cluster at the start, if anything.
-  std::optional<cluster_facts> facts{};
-  /// Time in which a new leader hears what products hold, and what other shards
-  /// want. It leases nothing before that if products may be competing.
-  std::chrono::milliseconds settling{0};
-};
 
 /// State of the JOB_SCHEDULER of one shard: accepts tasks and assigns waiting
 /// ones to workers. `dispatcher` decides who gets what; the tables hold what
@@ -387,7 +360,8 @@ struct job_scheduler_state {
 
   /// Looks up a kind that is not in `kinds`: the worker that registered it may
   /// not have pulled since.
-  void learn_kind(const std::string& kind);
+  /// @returns The name of a node that may be about to register it, if any.
+  std::optional<std::string> learn_kind(const std::string& kind);
 
   // -- member variables -------------------------------------------------------
 
@@ -404,6 +378,8 @@ struct job_scheduler_state {
   local_task_tracker_actor tracker;
 
   kind_table kinds;
+
+  arriving_workers arrivals;
 
   spec_reader specs;
 

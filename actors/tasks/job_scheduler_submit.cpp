@@ -260,10 +260,12 @@ job_scheduler_state::check(const std::string& bytes,
     return error{ec::invalid_argument,
                  "the spec is not a valid coppice.proto.TaskSpec (garbled "
                  "bytes, or text that is not UTF-8)"};
-  if (!kinds.find(spec.kind()))
-    learn_kind(spec.kind());
+  auto awaited = kinds.find(spec) ? std::nullopt : learn_kind(spec.kind());
   auto checked
     = check_spec(spec, bytes.size(), options.max_payload_bytes, kinds);
+  if (!checked && awaited) // Clients and runs repeat the submit.
+    return error{ec::not_leader, checked.error().message + ". Node " + *awaited
+                                   + " is still connecting"};
   if (!checked)
     return checked.error();
   if (uses_files(spec))

@@ -49,6 +49,12 @@ const proto::KindInfo* kind_table::find(std::string_view name) const {
   return i == kinds_.end() ? nullptr : &i->second;
 }
 
+const proto::KindInfo* kind_table::find(const proto::TaskSpec& spec) const {
+  return spec.has_flow()         ? &kind_of_runs()
+         : !spec.queue().empty() ? &kind_of_private_queues()
+                                 : find(spec.kind());
+}
+
 std::vector<std::string> kind_table::names() const {
   std::vector<std::string> result;
   for (auto& [name, info] : kinds_)

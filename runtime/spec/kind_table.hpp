@@ -28,6 +28,10 @@ public:
   /// Returns the entry of *name*, or null. Valid until it is added again.
   const proto::KindInfo* find(std::string_view name) const;
 
+  /// Returns the kind of a task, or null. Runs and tasks with a `queue` need no
+  /// entry.
+  const proto::KindInfo* find(const proto::TaskSpec& spec) const;
+
   /// Returns the names, sorted.
   std::vector<std::string> names() const;
 

@@ -373,9 +373,7 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
       return checked;
   if (auto checked = check_kind_name("kind", spec.kind()); !checked)
     return checked;
-  auto* kind = spec.has_flow()         ? &kind_of_runs()
-               : !spec.queue().empty() ? &kind_of_private_queues()
-                                       : kinds.find(spec.kind());
+  auto* kind = kinds.find(spec);
   if (!kind)
     return unknown_kind(spec.kind(), kinds);
   if (spec.has_timeouts())

@@ -16,8 +16,8 @@ namespace coppice::sim {
 
 namespace {
 
-/// Each shard of a new cluster refuses a kind until a worker has connected to
-/// it, and a product refuses tasks while it is at its cap.
+/// A new shard refuses a kind if faults keep all workers away from it, and a
+/// product refuses tasks while it is at its cap.
 bool must_submit_later(const proto::Reply& x) {
   auto why = x.has_error() ? "" : x.submit().items(0).error().message();
   return why.find("no worker has registered") != std::string::npos

@@ -18,6 +18,8 @@ namespace {
 
 struct fixture : manager_fixture {
   fixture() {
+    card.set_worker(true);
+    card.set_has_user_code(true);
     start();
   }
 
@@ -42,9 +44,30 @@ struct fixture : manager_fixture {
   proto::TaskState state(const std::string& id) {
     return task(id).state();
   }
+
+  uint32_t code_of_kind(const std::string& kind) {
+    auto spec = noop();
+    spec.set_kind(kind);
+    return item_code(ask(submission(spec)), 0);
+  }
+
+  /// Tells the scheduler about a node with `card`.
+  void list(const std::string& node, uint64_t incarnation,
+            node_state state = node_state::healthy) {
+    node_entry row;
+    row.start = {node, incarnation};
+    row.state = state;
+    row.card = card.SerializeAsString();
+    auto rows = std::make_shared<const std::vector<node_entry>>(1, row);
+    caf::anon_send(scheduler, node_news{rows});
+    consume_messages();
+  }
+
+  proto::NodeCard card;
 };
 
 constexpr auto invalid = static_cast<uint32_t>(ec::invalid_argument);
+constexpr auto try_again = static_cast<uint32_t>(ec::not_leader);
 constexpr auto overloaded = static_cast<uint32_t>(ec::overloaded);
 constexpr auto unknown = static_cast<uint32_t>(ec::deadline_exceeded);
 
@@ -140,6 +163,42 @@ CAF_TEST(a kind is known from the hello of its worker on) {
   w->kinds = {"own"};
   hello(w);
   CAF_CHECK_EQUAL(state(submit(spec)), proto::WAITING);
+}
+
+CAF_TEST(an unknown kind is not final while a worker with C++ is arriving) {
+  auto w = make_worker();
+  w->kinds = {"own"};
+  list("n1", 1);
+  CAF_CHECK_EQUAL(code_of_kind("own"), try_again);
+  CAF_CHECK_EQUAL(code_of_kind("noop"), 0u);
+  hello(w);
+  CAF_CHECK_EQUAL(code_of_kind("own"), 0u);
+  CAF_CHECK_EQUAL(code_of_kind("newer"), invalid);
+  list("n1", 2); // It may have restarted with more kinds.
+  CAF_CHECK_EQUAL(code_of_kind("newer"), try_again);
+  list("n1", 2, node_state::down);
+  CAF_CHECK_EQUAL(code_of_kind("newer"), invalid);
+}
+
+CAF_TEST(a worker that never arrives is awaited for ten seconds) {
+  list("n1", 1);
+  pass(9s);
+  CAF_CHECK_EQUAL(code_of_kind("own"), try_again);
+  pass(1s);
+  CAF_CHECK_EQUAL(code_of_kind("own"), invalid);
+}
+
+CAF_TEST(an unknown kind is not final before the node of the leader is listed) {
+  stop();
+  scheduler_options.awaits_nodes = true;
+  scheduler_options.node = "m1";
+  start();
+  CAF_CHECK_EQUAL(code_of_kind("own"), try_again);
+  list("m1", 1, node_state::left);
+  CAF_CHECK_EQUAL(code_of_kind("own"), try_again);
+  card.set_has_user_code(false);
+  list("m1", 2);
+  CAF_CHECK_EQUAL(code_of_kind("own"), invalid);
 }
 
 CAF_TEST(an empty submit is answered with nothing) {

@@ -66,7 +66,6 @@ def culprit_spares_managers(binary, folder, port):
         for node in x.nodes.values():
             node.start()
         x.await_health()
-        x.ask("run", "--wait", "--", "true")  # A worker has registered its kinds.
         x.nodes["c"].stop()
         culprit = submit(x, "fault", "crash", attempts=3)
         eventually(lambda: "one of the managers is not up" in x.ask("explain", culprit), "it waits", pause=0.2)
