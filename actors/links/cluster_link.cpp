@@ -228,7 +228,10 @@ bool cluster_link_state::is_current(uint64_t number, uint32_t attempt) const {
 
 void cluster_link_state::on_reply(uint64_t number, proto::Reply& reply) {
   auto& x = open.at(number);
+  keep_accepted(x.earlier, reply);
   auto problem = passing_refusal(reply, x.request);
+  if (problem)
+    x.earlier = reply;
   if (reply.is_cut_off() || (problem && problem->code == ec::not_leader))
     look_elsewhere(x);
   // The next manager may know more; in an outage none does.

@@ -75,6 +75,8 @@ struct cluster_link_state {
   struct question {
     proto::Request request;
     caf::typed_response_promise<proto::Reply> answer;
+    /// The answer to the previous try, if that was refused.
+    proto::Reply earlier;
     phase at = phase::searching;
     /// Manager that was asked last.
     caf::actor_addr whom;

@@ -353,6 +353,8 @@ result<proto::Reply> client::finish(const call_ptr& x) {
     if (!deadline && !self.connected)
       deadline = self.patience_ends();
     auto reply = self.attempt(*x, deadline);
+    if (reply && refusal)
+      keep_accepted(*refusal, reply.value());
     auto problem = passing_problem(reply, x->request);
     if (problem && was_untouched(x->request, *problem))
       x->sent = false;

@@ -119,6 +119,25 @@ std::optional<error> passing_refusal(const proto::Reply& reply,
   return std::nullopt;
 }
 
+void keep_accepted(const proto::Reply& earlier, proto::Reply& reply) {
+  auto& before = earlier.submit().items();
+  if (std::ranges::all_of(before, [](auto& x) { return x.id().empty(); }))
+    return;
+  if (reply.has_error()) {
+    proto::SubmitReply::Item refused;
+    *refused.mutable_error() = reply.error();
+    reply.Clear();
+    while (reply.submit().items_size() < before.size())
+      *reply.mutable_submit()->add_items() = refused;
+  }
+  for (auto i = 0; i < std::min(before.size(), reply.submit().items_size());
+       ++i) {
+    auto& item = *reply.mutable_submit()->mutable_items(i);
+    if (!before[i].id().empty() && (item.has_error() || item.duplicate()))
+      item = before[i];
+  }
+}
+
 bool was_untouched(const proto::Request& x, const error& why) {
   // A leader that is deposed in the middle of these says `deadline_exceeded`.
   return why.code == ec::not_leader

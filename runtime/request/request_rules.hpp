@@ -47,6 +47,10 @@ bool is_settled_by_asking(const proto::Request& x);
 std::optional<error> passing_refusal(const proto::Reply& reply,
                                      const proto::Request& x);
 
+/// Adds to *reply* what the *earlier* try of the same submit has accepted. Such
+/// a task is no duplicate of itself, and a later refusal does not undo it.
+void keep_accepted(const proto::Reply& earlier, proto::Reply& reply);
+
 /// Returns whether a manager that refused *x* with *why* did nothing of it, so
 /// that asking again is safe, even where `is_repeatable` says no.
 bool was_untouched(const proto::Request& x, const error& why);

@@ -442,6 +442,19 @@ CAF_TEST(submits that come together share a request but not its outcome) {
   CAF_CHECK(first->front().submit().items(0).id() == "1.1.3");
 }
 
+CAF_TEST(a later refusal of a submit does not hide its accepted tasks) {
+  proto::Reply half;
+  half.mutable_submit()->add_items()->set_id("1.1.1");
+  *half.mutable_submit()->add_items()->mutable_error() = no_leader.error();
+  start_local({half, no_leader});
+  auto both = submit("p");
+  both.MergeFrom(submit("q"));
+  auto reply = ask(both);
+  pass(6s);
+  CAF_REQUIRE(answered(reply));
+  CAF_CHECK(reply->front().SerializeAsString() == half.SerializeAsString());
+}
+
 CAF_TEST(shared submits keep to one product and to their limit) {
   auto x = start_local();
   std::vector<later_reply> replies{ask(submit("q")), ask(submit("q"))};

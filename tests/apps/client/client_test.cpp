@@ -433,7 +433,9 @@ CAF_TEST(a batch of which a part is in doubt is submitted again) {
   std::atomic<int> asked{0};
   fake_node node{[&asked](const proto::Request&) {
     proto::Reply reply;
-    reply.mutable_submit()->add_items()->set_id("1.1.1");
+    auto* first = reply.mutable_submit()->add_items();
+    first->set_id("1.1.1");
+    first->set_duplicate(asked > 0);
     auto* second = reply.mutable_submit()->add_items();
     if (++asked == 1)
       second->mutable_error()->set_code(
@@ -448,6 +450,7 @@ CAF_TEST(a batch of which a part is in doubt is submitted again) {
   request.mutable_submit()->add_specs();
   auto reply = x.ask(request);
   CAF_REQUIRE(reply);
+  CAF_CHECK(!reply.value().submit().items(0).duplicate());
   CAF_CHECK_EQUAL(reply.value().submit().items(1).id(), "1.1.2");
   CAF_CHECK_EQUAL(asked.load(), 2);
 }

@@ -7,6 +7,8 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <google/protobuf/text_format.h>
+
 #include <set>
 #include <string>
 
@@ -96,6 +98,33 @@ CAF_TEST(a retry is sent again only if no task has reached a leader) {
   CAF_CHECK(!passing_refusal(reply, x));
   reply.mutable_retry()->mutable_items(1)->clear_error();
   CAF_CHECK(!passing_refusal(reply, x));
+}
+
+CAF_TEST(what an earlier try of a submit accepted stays accepted) {
+  auto parse = [](const std::string& text) {
+    proto::Reply x;
+    CAF_CHECK(google::protobuf::TextFormat::ParseFromString(text, &x));
+    return x;
+  };
+  auto after = [&](const std::string& earlier, const std::string& later) {
+    auto reply = parse(later);
+    keep_accepted(parse(earlier), reply);
+    return reply.ShortDebugString();
+  };
+  auto pair = [](const std::string& x, const std::string& y) {
+    return "submit { items { " + x + " } items { " + y + " } }";
+  };
+  const std::string refused = "error { code: 4 }";
+  const std::string fresh = R"(id: "1.1.1")";
+  const std::string known = fresh + " duplicate: true";
+  const std::string other = R"(id: "2.1.1")";
+  auto half = pair(fresh, refused);
+  CAF_CHECK(after(half, pair(known, other)) == pair(fresh, other));
+  CAF_CHECK(after(half, pair(refused, other)) == pair(fresh, other));
+  CAF_CHECK(after(half, refused) == half);
+  CAF_CHECK(after(pair(known, refused), pair(known, other))
+            == pair(known, other));
+  CAF_CHECK(after(pair(refused, refused), refused) == refused);
 }
 
 CAF_TEST(what changes something is known) {
