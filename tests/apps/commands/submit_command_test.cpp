@@ -60,8 +60,7 @@ CAF_TEST(lines whose fate is unknown are not called refused) {
             == exit_code::no_cluster);
   CAF_CHECK_EQUAL(out.str(), "1.1.1\n");
   CAF_CHECK(complains("line 2: there is no room"));
-  CAF_CHECK(complains("1 task accepted (1 known already), 0 refused, 1 without "
-                      "an answer"));
+  CAF_CHECK(complains("1 task accepted, 0 refused, 1 without an answer"));
 }
 
 CAF_TEST(a second submit of the same keys names the same tasks) {
