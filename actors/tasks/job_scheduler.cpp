@@ -12,6 +12,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/task_tables.hpp"
