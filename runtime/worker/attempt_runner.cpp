@@ -54,6 +54,10 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
     return reject(step, key, "the node is stopping");
   if (drain_ != proto::NO_DRAIN)
     return reject(step, key, "the node is drained");
+  // It may have been in the network for longer than its lease.
+  if (kind->second.exclusive() && !is_lease_lapsing_
+      && step.boot_time >= lease_end_)
+    return reject(step, key, "the assignment arrived too late");
   if (!admit(step, key))
     return;
   if (spec->kind() == "noop") {

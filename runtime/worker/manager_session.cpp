@@ -100,6 +100,7 @@ void manager_session::reconnect(worker_step& step,
 }
 
 void manager_session::renew(worker_step& step, std::chrono::nanoseconds sent) {
+  runner_.check_lease(step); // A late answer must not hide an expiry.
   renewed_at_ = std::max(renewed_at_, sent);
   // End the lease early, so that exclusive attempts have stopped before the
   // manager assumes that they have.

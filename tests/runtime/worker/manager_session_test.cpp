@@ -189,6 +189,28 @@ CAF_TEST(exclusive work from a quiet shard starts only after a renewal) {
   CAF_CHECK(stops == 0 && !runner.needs_hello());
 }
 
+CAF_TEST(exclusive work that arrives after the lease is refused) {
+  connect(false);
+  step.boot_time += 10s;
+  assign("alone");
+  CAF_CHECK_EQUAL(starts, 0);
+  assign("plain");
+  pass(2s);
+  CAF_CHECK_EQUAL(starts, 1);
+  assign("alone");
+  CAF_CHECK_EQUAL(starts, 2);
+}
+
+CAF_TEST(an answer after the lease does not save exclusive work) {
+  connect(false);
+  assign("alone");
+  auto sent = step.boot_time + 5s;
+  step.boot_time += 10s; // The process was frozen.
+  aut.on_ack(step, 0, {}, sent);
+  perform();
+  CAF_CHECK(starts == 1 && stops == 1);
+}
+
 CAF_TEST(a drained worker reports until it is released) {
   drain = proto::MOVE_ATTEMPTS;
   connect();
