@@ -99,9 +99,17 @@ bool registration::must_repeat(const table_view& view,
                                const proto::LeaseOutcome& outcome) {
   auto granted = std::ranges::count_if(
     outcome.items(), [](auto& item) { return item.granted(); });
+  auto& items = command_.offers().items();
+  if (is_repeated_ || items.empty())
+    return false;
+  auto has_other_class = [&](auto& item) {
+    auto row = get_task(view, to_attempt_key(item.id(), item.attempt()).task);
+    return row && item.task_class() != 0
+           && item.task_class() != row->task_class();
+  };
   // The leases that were just granted for offers are undelivered, too.
-  if (is_repeated_ || command_.offers().items().empty()
-      || std::ssize(undelivered_for_offers(view, hello_)) <= granted)
+  if (std::ssize(undelivered_for_offers(view, hello_)) <= granted
+      && std::ranges::none_of(items, has_other_class))
     return false;
   is_repeated_ = true;
   command_.clear_adopted();

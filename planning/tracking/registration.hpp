@@ -48,8 +48,9 @@ public:
   }
 
   /// Returns true, at most once, if an offer was refused because the scheduler
-  /// has just leased its task to the worker's previous connection. The leader
-  /// then continues with `choose_offers`.
+  /// has just leased its task to the worker's previous connection, or a user
+  /// has just changed the task's class. The leader then continues with
+  /// `choose_offers`.
   bool must_repeat(const table_view& view, const proto::LeaseOutcome& outcome);
 
   std::vector<accepted_offer> accept_offers(const table_view& view,

@@ -3,6 +3,7 @@
 
 #include "planning/tracking/registration.hpp"
 
+#include "runtime/spec/label_rules.hpp"
 #include "tests/planning/tracking/tracking_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -25,6 +26,7 @@ struct fixture : test::tracking_fixture {
     proto::Hello out;
     out.set_node("n1");
     out.set_incarnation(incarnation);
+    out.add_abilities(std::string{attempt_timeout_label});
     assign_ref(*out.add_holds(), key);
     auto& offer = *out.add_offers();
     *offer.mutable_id() = id;
@@ -106,6 +108,19 @@ CAF_TEST(a lease that overtakes an offer repeats the registration once) {
     CAF_CHECK(x.must_repeat(view, outcome) && !x.must_repeat(view, outcome));
     CAF_CHECK(x.choose_offers(view, book, {}).items_size() == 1);
   });
+}
+
+CAF_TEST(an offer survives a change of class that overtakes it) {
+  lose();
+  auto x = hello(1);
+  read([&](auto& view) { x.choose_offers(view, book, {}); });
+  change(id, R"({"timeouts": {"attempt": "9s"}})");
+  auto outcome = commit(x);
+  read([&](auto& view) {
+    CAF_CHECK(!outcome.items(0).granted() && x.must_repeat(view, outcome));
+    x.choose_offers(view, book, {});
+  });
+  CAF_CHECK(commit(x).items(0).granted());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
