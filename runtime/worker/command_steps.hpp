@@ -330,8 +330,8 @@ private:
   checkpoint_source unread_ = checkpoint_source::none;
   checkpoint_source job_checkpoint_source_ = checkpoint_source::none;
 
-  /// The newest checkpoint was given up, because the command had succeeded or
-  /// was killed.
+  /// The newest checkpoint was given up, because the command had ended by
+  /// itself or was killed.
   bool has_skipped_checkpoint_ = false;
 
   /// The file `checkpoint-wanted` exists.

@@ -132,6 +132,8 @@ void command_steps::plan_failure_copy(command_step& step,
   keep_for_change(step, how);
   if (saves_failures_ && !is_disk_full_)
     last_job_ = command_job::copy_failed;
+  else
+    has_skipped_checkpoint_ = true;
 }
 
 void command_steps::keep_for_change(command_step& step,

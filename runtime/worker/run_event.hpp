@@ -134,7 +134,7 @@ struct run_unsaved {
 /// The attempt has ended, and none of its code is still running.
 struct run_ended {
   proto::FinishCommand::Item end;
-  /// Its last checkpoint was not stored: it was killed, or had succeeded.
+  /// Its last checkpoint was not stored: it was killed, or ended by itself.
   bool has_skipped_checkpoint = false;
 };
 

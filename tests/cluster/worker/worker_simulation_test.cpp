@@ -42,6 +42,8 @@ CAF_TEST(a worker keeps its rules whatever happens) {
     seeds.insert(seeds.end(), {4056, 4829, 8383, 8725});
     // A command that has skipped its checkpoint does not hear of its move.
     seeds.insert(seeds.end(), {347969739, 347970490});
+    // The same, after an exit that was held and then counted as a failure.
+    seeds.push_back(611165395);
   }
   for (auto seed : seeds) {
     try {
