@@ -306,9 +306,12 @@ private:
   void move_cleanup_entry(worker_step& step, const attempt_key& from,
                           const attempt_key& to);
 
-  /// Drops an attempt whose lease is lost, unless its command can first be
-  /// offered to the leader for a new attempt.
+  /// Drops an attempt whose lease is lost, unless its command or its success
+  /// may still count for a new attempt.
   void on_lease_lost(worker_step& step, const attempt_key& key);
+
+  /// Keeps the folder of an attempt whose success the leader may not accept.
+  void keep_lost_folder(const attempt_key& key);
 
   /// Records the folder of an ended attempt if a later attempt can reuse it.
   void remember_folder(const worker_attempt& x);

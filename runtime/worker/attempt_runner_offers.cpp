@@ -47,9 +47,12 @@ void attempt_runner::add_offers(proto::Hello& x) {
 }
 
 void attempt_runner::on_lease_lost(worker_step& step, const attempt_key& key) {
-  auto* x = find(key);
-  if (!x || !x->has_command_to_offer() || !leader_takes_offers_)
+  if (!has_offer(key) || !leader_takes_offers_)
     return drop(step, key);
+  auto* x = find(key);
+  // A success is still reported, because it counts if the task is waiting.
+  if (!x)
+    return keep_lost_folder(key);
   // The reply to the next hello decides whether the command continues.
   if (!is_connected_ || needs_hello_)
     return;

@@ -112,10 +112,14 @@ attempt_runner::grace_of(const worker_step& step,
 
 // -- dropping -----------------------------------------------------------------
 
-void attempt_runner::drop(worker_step& step, attempt_key key) {
-  table_.refuse(key);
+void attempt_runner::keep_lost_folder(const attempt_key& key) {
   if (auto left = pending_cleanups_.find(key); left != pending_cleanups_.end())
     left->second.has_succeeded = false;
+}
+
+void attempt_runner::drop(worker_step& step, attempt_key key) {
+  table_.refuse(key);
+  keep_lost_folder(key);
   auto* x = find(key);
   if (!x)
     return release(step, {key});

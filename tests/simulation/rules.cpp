@@ -39,6 +39,9 @@ void check_success_counts(const user_record& user, const proto::Task& task,
       || !have_all_ranks_succeeded(user, task, x))
     return;
   auto why = attempt_of(task, x).reason();
+  // Its assignment was taken for lost, and a later attempt has its result.
+  if (why == proto::NEVER_STARTED && task.result() == std::to_string(x.number))
+    return;
   if (why == proto::STALLED
       && program_plan::of(task.spec().exec().argv())
            .has(program_plan::reports_no_progress))

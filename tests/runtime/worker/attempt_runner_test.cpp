@@ -124,6 +124,20 @@ CAF_TEST(the error names a warning signal that has killed the command) {
     aut.table().end_of(key)->error().message().ends_with("--warn-signal HUP"));
 }
 
+CAF_TEST(a success that is not reported yet survives the loss of its lease) {
+  proto::Welcome welcome;
+  welcome.set_takes_offers(true);
+  aut.on_connected(step, welcome);
+  aut.on_run_event(step, {key, run_ended{succeeded("")}});
+  proto::StopAttempts order;
+  order.set_reason(proto::LEASE_EXPIRED);
+  assign_ref(*order.add_refs(), key);
+  aut.on_stop_orders(step, order);
+  proto::Report report;
+  aut.fill(report);
+  CAF_CHECK(report.finishes_size() == 1 && report.finishes(0).may_be_late());
+}
+
 CAF_TEST(a rejected assignment does not block an offer) {
   const attempt_key next{key.task, 2};
   aut.reject(step, next, "the assignment arrived too late");
