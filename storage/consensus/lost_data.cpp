@@ -68,6 +68,9 @@ std::string describe_loss(const manager_census& x) {
 } // namespace
 
 std::string explain_lost_data(std::vector<proto::ManagerHello> managers) {
+  // A manager that is catching up sees the voters of any earlier time.
+  if (managers.size() == 1)
+    return {};
   std::ranges::sort(managers, {}, &proto::ManagerHello::node);
   std::optional<manager_census> found;
   // All logs must agree, since an outdated log lists voters that were replaced.

@@ -68,6 +68,11 @@ CAF_TEST(a manager that was still catching up is no survivor) {
   CAF_CHECK(text.ends_with("from a backup"));
 }
 
+CAF_TEST(a manager that is cut off while it catches up concludes nothing) {
+  CAF_CHECK(loss_summary({manager('B', "ab")}).empty());
+  CAF_CHECK(loss_summary({manager('A', "a")}).empty());
+}
+
 CAF_TEST(elections and first starts and restores lose nothing) {
   CAF_CHECK(loss_summary({manager('a', "abc"), manager('b', "abc")}).empty());
   CAF_CHECK(loss_summary({manager('a'), manager('b'), manager('c')}).empty());
