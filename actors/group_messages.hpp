@@ -75,6 +75,9 @@ struct group_roster {
   bool is_complete = true;
   /// Set only for the cluster group.
   limits_by_product limits{};
+  /// The last log entry that the tables reflect; set only for the cluster
+  /// group.
+  uint64_t applied = 0;
 };
 
 /// Facts from the cluster group for the actors of a shard.

@@ -88,7 +88,8 @@ void state_replicator_state::tell_roster() {
     x.managers = roster();
   x.is_complete = member->has_tables();
   if (is_cluster() && x.is_complete) {
-    auto read = store->read([&](const table_view& view, uint64_t) {
+    auto read = store->read([&](const table_view& view, uint64_t applied) {
+      x.applied = applied;
       x.shards = get_shards(view);
       x.files = get_files_group(view);
       x.limits = get_product_limits(view);

@@ -66,6 +66,9 @@ void peer_links_state::drop_peer(const std::string& whom) {
   auto i = peers.find(whom);
   if (i == peers.end())
     return;
+  log::info(
+    "{} disconnects from manager {}, which was removed from the cluster", name,
+    whom);
   if (i->second.directory)
     self->demonitor(i->second.directory.address());
   disconnect(i->second);
@@ -138,17 +141,15 @@ void peer_links_state::on_roster(group_roster& x) {
   members[x.group] = std::move(x.members);
   if (x.group == cluster_group && x.is_complete) {
     managers = std::move(x.managers);
+    managers_index = x.applied;
     format = x.format;
     voters = std::move(x.voters);
   }
   for (auto& row : managers) {
     // A removed manager stays connected while it is a member: it may lead.
     if (row.removed() && !is_member(row.name())) {
-      if (peers.count(row.name()) != 0)
-        log::info(
-          "{} disconnects from manager {}, which was removed from the cluster",
-          name, row.name());
-      drop_peer(row.name());
+      if (is_removed(row.name()))
+        drop_peer(row.name());
     } else if (auto address = parse_host_port(row.address())) {
       if (auto known = peers.find(row.name()); known != peers.end())
         known->second.address = address.value();
@@ -164,6 +165,18 @@ bool peer_links_state::is_member(const std::string& whom) const {
       if (tag_of(id) == manager_tag(whom))
         return true;
   return false;
+}
+
+bool peer_links_state::is_removed(const std::string& whom) const {
+  auto has_removal = [&](auto& rows) {
+    return std::ranges::any_of(
+      rows, [&](auto& x) { return x.removed() && x.name() == whom; });
+  };
+  auto newest = std::pair{managers_index, has_removal(managers)};
+  for (auto& [other, x] : peers)
+    if (x.hello && x.hello->managers_index() > newest.first)
+      newest = {x.hello->managers_index(), has_removal(x.hello->managers())};
+  return newest.second;
 }
 
 void peer_links_state::on_lead(const lead_change& x) {
@@ -197,10 +210,6 @@ caf::result<founding> peer_links_state::on_found() {
 }
 
 reachable_members peer_links_state::on_reachable() const {
-  auto is_removed = [this](const std::string& whom) {
-    return std::ranges::any_of(
-      managers, [&](auto& x) { return x.removed() && x.name() == whom; });
-  };
   reachable_members result;
   for (auto& [whom, x] : peers)
     if (x.hello && !x.hello->is_unfit() && !is_removed(whom))
@@ -276,6 +285,7 @@ proto::ManagerHello peer_links_state::introduction() const {
     x.set_lineage(*own);
   x.mutable_voters()->Add(voters.begin(), voters.end());
   x.mutable_managers()->Add(managers.begin(), managers.end());
+  x.set_managers_index(managers_index);
   for (auto& [group, lead] : leads)
     if (lead.leader == options.member) {
       auto& claim = *x.add_leads();
@@ -359,9 +369,8 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
 }
 
 void peer_links_state::learn_managers(const proto::ManagerHello& x) {
-  // For the managers in its own tables, those decide who has been removed.
   for (auto& [whom, address] : list_of_managers(x.managers()))
-    if (std::ranges::count(managers, whom, &proto::ManagerRow::name) == 0)
+    if (!is_removed(whom))
       add_peer(whom, address);
 }
 

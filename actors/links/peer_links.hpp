@@ -138,7 +138,7 @@ struct peer_links_state {
                              const directory_actor& from,
                              const peer_actors& replicas);
 
-  /// Connects to the managers that only a peer knows. One of them may lead, and
+  /// Connects to the managers that only a peer lists. One of them may lead, and
   /// so be the only source of the tables.
   void learn_managers(const proto::ManagerHello& x);
 
@@ -151,6 +151,11 @@ struct peer_links_state {
 
   /// Returns whether the manager *name* is a member of any group.
   bool is_member(const std::string& name) const;
+
+  /// Returns whether the manager *name* is marked as removed in the newest
+  /// tables among this manager's and those of its peers. Older tables may have
+  /// a removal that was undone.
+  bool is_removed(const std::string& name) const;
 
   /// Adds the manager *name* and keeps connected to it.
   void add_peer(const std::string& name, const host_port& address);
@@ -205,6 +210,9 @@ struct peer_links_state {
   std::map<std::string, peer> peers; ///< By name; without this manager.
 
   std::vector<proto::ManagerRow> managers;
+
+  /// The last log entry that `managers` reflects.
+  uint64_t managers_index = 0;
 
   /// Table format of the cluster group; managers must know it to connect.
   uint32_t format = 1;

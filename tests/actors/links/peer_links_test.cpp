@@ -83,6 +83,14 @@ peer_actor::behavior_type mute_replica(peer_actor::pointer, int) {
   return {[](proto::PeerMessage&) {}};
 }
 
+proto::ManagerRow manager_row(const std::string& name, bool removed) {
+  proto::ManagerRow x;
+  x.set_name(name);
+  x.set_address("127.0.0.1:1");
+  x.set_removed(removed);
+  return x;
+}
+
 using replicator_actor = decltype(own_replica::replicator);
 
 struct fixture : test_coordinator_fixture<> {
@@ -158,6 +166,14 @@ struct fixture : test_coordinator_fixture<> {
     sys.spawn(ask, 0);
     consume_messages();
     return result;
+  }
+
+  /// Reports that this manager's tables have *row* after the entry *index*.
+  void apply(const proto::ManagerRow& row, uint64_t index) {
+    group_roster x{cluster_group, {}, true, {row}, {}};
+    x.applied = index;
+    self->send(links, x);
+    consume_messages();
   }
 
   void pass(caf::timespan x) {
@@ -239,20 +255,40 @@ CAF_TEST(a manager that was removed is forgotten and refused) {
   other->replica = make_replica();
   introduce();
   CAF_CHECK(reachable);
-  proto::ManagerRow row;
-  row.set_name("a");
-  row.set_address("127.0.0.1:1");
-  row.set_removed(true);
-  self->send(links, group_roster{cluster_group, {}, true, {row}, {}});
-  consume_messages();
+  apply(manager_row("a", true), 10);
   CAF_CHECK(!reachable);
   CAF_CHECK(introduce().has_error());
   // It returns in the same way.
-  row.set_removed(false);
-  self->send(links, group_roster{cluster_group, {}, true, {row}, {}});
-  consume_messages();
+  apply(manager_row("a", false), 20);
   CAF_CHECK(!introduce().has_error());
   CAF_CHECK(reachable);
+}
+
+CAF_TEST(a manager that catches up ignores a removal that was undone) {
+  *other->hello.add_managers() = manager_row("a", false);
+  other->hello.set_managers_index(20);
+  other->replica = make_replica();
+  start_replica();
+  introduce();
+  apply(manager_row("a", true), 10);
+  CAF_CHECK(reachable);
+  CAF_CHECK_EQUAL(introduce().managers_index(), 10u);
+  apply(manager_row("a", true), 30);
+  CAF_CHECK(!reachable);
+}
+
+CAF_TEST(only newer tables of a peer bring a removed manager back) {
+  apply(manager_row("aa", true), 10);
+  *other->hello.add_managers() = manager_row("aa", false);
+  auto is_accepted_after = [&](uint64_t index) {
+    other->hello.set_node("a");
+    other->hello.set_managers_index(index);
+    introduce();
+    other->hello.set_node("aa");
+    return !introduce().has_error();
+  };
+  CAF_CHECK(!is_accepted_after(5));
+  CAF_CHECK(is_accepted_after(20));
 }
 
 CAF_TEST(a manager that is too old for the cluster is refused) {
