@@ -270,7 +270,9 @@ proto::Reply state_replicator_state::transfer_lead(const std::string& to) {
   for (auto& x : members.value()) {
     if (!x.votes || tag_of(x.id) != manager_tag(to))
       continue;
-    auto begun = member->transfer(x.id, self->clock().now());
+    auto begun = x.id == options.raft.id
+                   ? ok()
+                   : member->transfer(x.id, self->clock().now());
     if (!begun)
       return refusal(begun.error());
     schedule_flush();

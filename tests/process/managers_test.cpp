@@ -141,6 +141,7 @@ CAF_TEST(managers are added and removed while work goes on) {
            && holds_within(
              [&] { return look("d").role() == proto::Manager::LEADER; }, 5s);
   }));
+  CAF_CHECK_EQUAL(change({"transfer", "d"}).code, 0); // It already leads.
   CAF_CHECK_EQUAL(change({"remove", "a"}).code, 0);
   CAF_CHECK(eventually([&] { return has_left("a"); }));
   nodes[0]->kill_both();
