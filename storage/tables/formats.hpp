@@ -111,8 +111,12 @@ inline constexpr uint32_t kept_changes_format = 27;
 /// enforce the time limits of attempts.
 inline constexpr uint32_t lasting_changes_format = 28;
 
+/// Adds commands that run once by default, due times that outlast an edit, and
+/// the backlogs of paused triggers.
+inline constexpr uint32_t safe_defaults_format = 29;
+
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = lasting_changes_format;
+inline constexpr uint32_t tables_format = safe_defaults_format;
 
 } // namespace coppice
