@@ -5,6 +5,7 @@
 
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "planning/runs/run_ends.hpp"
+#include "planning/triggers/schedule_edits.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/task/task_state.hpp"
@@ -33,9 +34,10 @@ constexpr size_t max_told = 100;
 caf::result<proto::Reply>
 trigger_scheduler_state::on_mirror(const proto::FollowReply& x) {
   proto::Command command;
-  auto& changes = *command.mutable_definition();
+  auto& copy = *command.mutable_definition();
   auto read = store->read([&](const table_view& view, uint64_t) {
-    changes = mirror_command(view, x);
+    copy = mirror_command(view, x);
+    add_schedule_edits(view, planner, options.clock(), copy, x);
   });
   if (!read)
     return refusal(read.error());
@@ -52,10 +54,10 @@ trigger_scheduler_state::on_mirror(const proto::FollowReply& x) {
     });
     return known ? reply : refusal(known.error());
   };
-  if (changes.ByteSizeLong() == 0)
+  if (copy.ByteSizeLong() == 0)
     return answer();
   auto promise = self->make_response_promise<proto::Reply>();
-  auto asked = changes;
+  auto asked = copy;
   ++mirroring;
   self->request(replicator, caf::infinite, std::move(command))
     .then(

@@ -11,6 +11,7 @@
 #include "planning/format_needs.hpp"
 #include "planning/run_owners.hpp"
 #include "planning/triggers/node_firings.hpp"
+#include "planning/triggers/schedule_edits.hpp"
 #include "planning/triggers/unstarted_firings.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/flow/flow_start.hpp"
@@ -96,6 +97,7 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
       x.clear_next_ms();
     return;
   }
+  x.clear_next_ms(); // That is when the cluster checks on the nodes.
   // Nodes do not get the flows of members, and can only report them missing.
   if (auto okay
       = check_flow_owners(x.definition().owner(), authors_of(view, trigger));
@@ -168,8 +170,12 @@ void add_trigger_concerns(const table_view& view, const proto::Request& asked,
 
 caf::result<proto::Reply>
 trigger_scheduler_state::on_request(const proto::Request& x) {
-  if (x.has_change_flows())
-    return change(x);
+  if (x.has_change_flows()) {
+    auto promise = self->make_response_promise<proto::Reply>();
+    changes.emplace_back(x, promise);
+    begin_next_change();
+    return promise;
+  }
   if (x.has_triggers()) {
     if (planner.is_loaded())
       return list(x);
@@ -194,8 +200,17 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
 
 // -- definitions --------------------------------------------------------------
 
-caf::result<proto::Reply>
-trigger_scheduler_state::change(proto::Request asked) {
+void trigger_scheduler_state::begin_next_change() {
+  while (!changing_at && !changes.empty()) {
+    auto [asked, promise] = std::move(changes.front());
+    changes.pop_front();
+    change(std::move(asked), std::move(promise));
+  }
+}
+
+void trigger_scheduler_state::change(
+  proto::Request asked, caf::typed_response_promise<proto::Reply> promise) {
+  auto time_ms = options.clock();
   auto& request = asked.change_flows();
   auto& x = request.change();
   auto okay = expect_format(*store, format_needed_by(x).format);
@@ -210,24 +225,30 @@ trigger_scheduler_state::change(proto::Request asked) {
                       : replaced.error();
       for (auto& text : circles_after(view, x).warnings())
         warnings.Add(std::move(text));
+      if (okay)
+        add_schedule_edits(view, planner, time_ms,
+                           *asked.mutable_change_flows()->mutable_change());
     });
     if (!read)
       okay = read.error();
   }
   if (okay && request.strict() && !warnings.empty())
     okay = error{ec::invalid_argument, warnings.Get(0)};
-  if (!okay)
-    return refusal(okay.error());
+  if (!okay) {
+    promise.deliver(refusal(okay.error()));
+    return;
+  }
   // These do not count for --strict, which scripts of several people may use.
   warnings.Add(replaced.value().begin(), replaced.value().end());
   proto::Command command;
   command.set_by(owner_named_by(asked.by()));
   *command.mutable_definition() = x;
   command.mutable_definition()->clear_cluster_since_events();
-  auto promise = self->make_response_promise<proto::Reply>();
+  changing_at = time_ms / 1'000;
   self->request(replicator, caf::infinite, std::move(command))
     .then(
       [this, promise, x, done](const proto::Outcome& outcome) mutable {
+        changing_at.reset();
         auto& why = outcome.has_error() ? outcome.error()
                                         : outcome.definition().error();
         proto::Reply reply;
@@ -239,11 +260,13 @@ trigger_scheduler_state::change(proto::Request asked) {
           reply = refusal(to_error(why));
         }
         promise.deliver(std::move(reply));
+        begin_next_change();
       },
-      [promise](const caf::error& why) mutable {
+      [this, promise](const caf::error& why) mutable {
+        changing_at.reset();
         promise.deliver(refusal(to_error(unknown_outcome(why))));
+        begin_next_change();
       });
-  return promise;
 }
 
 void trigger_scheduler_state::on_changed(const proto::DefinitionCommand& x) {

@@ -116,10 +116,13 @@ void trigger_scheduler_state::fail(const error& why) {
 void trigger_scheduler_state::on_exit() {
   for (auto& x : std::exchange(followers, {}))
     x.answer.deliver(refusal(ec::not_leader, "try again"));
+  auto deposed
+    = refusal(ec::not_leader,
+              "this manager no longer leads the cluster group; try again");
   for (auto& [what, answer] : std::exchange(lists, {}))
-    answer.deliver(
-      refusal(ec::not_leader,
-              "this manager no longer leads the cluster group; try again"));
+    answer.deliver(deposed);
+  for (auto& [what, answer] : std::exchange(changes, {}))
+    answer.deliver(deposed);
 }
 
 void trigger_scheduler_state::start_due() {
@@ -127,7 +130,7 @@ void trigger_scheduler_state::start_due() {
   if (mirroring > 0)
     return;
   auto plan = store->read([this](const table_view& view, uint64_t) {
-    return planner.next(view, now());
+    return planner.next(view, planning_time());
   });
   if (!plan)
     return fail(plan.error());
@@ -191,8 +194,8 @@ void trigger_scheduler_state::settled(const std::vector<due_run>& runs,
 // -- records ------------------------------------------------------------------
 
 void trigger_scheduler_state::record() {
-  auto progress = planner.progress(now());
-  if (!progress)
+  auto progress = planner.progress(planning_time());
+  if (!progress || mirroring > 0)
     return;
   has_news = false;
   recorded_event = progress->handled_event();

@@ -20,6 +20,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -134,7 +135,11 @@ struct trigger_scheduler_state {
   /// Ends this actor, whose planner may have skipped what it could not read.
   void fail(const error& why);
 
-  caf::result<proto::Reply> change(proto::Request asked);
+  /// Begins the first of `changes`, unless another one is under way.
+  void begin_next_change();
+
+  void change(proto::Request asked,
+              caf::typed_response_promise<proto::Reply> promise);
 
   /// Reads again what a change affects.
   void on_changed(const proto::DefinitionCommand& x);
@@ -235,6 +240,11 @@ struct trigger_scheduler_state {
     return options.clock() / 1'000;
   }
 
+  /// Returns the time up to which the schedules are known.
+  int64_t planning_time() const {
+    return changing_at.value_or(now());
+  }
+
   // -- member variables -------------------------------------------------------
 
   static constexpr const char* name = "trigger_scheduler";
@@ -256,6 +266,15 @@ struct trigger_scheduler_state {
   std::vector<
     std::pair<proto::Request, caf::typed_response_promise<proto::Reply>>>
     lists;
+
+  /// Changes of definitions that wait for their turn. Each is checked against
+  /// the result of the one before.
+  std::deque<
+    std::pair<proto::Request, caf::typed_response_promise<proto::Reply>>>
+    changes;
+
+  /// Time from which the change that is under way applies.
+  std::optional<int64_t> changing_at;
 
   /// Last reason why each trigger could not start.
   std::map<std::string, std::string> complaints;

@@ -5,7 +5,9 @@
 
 #include "planning/triggers/event_relay.hpp"
 #include "runtime/text/utf8.hpp"
+#include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/schedule.hpp"
+#include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -30,6 +32,16 @@ bool are_all_nodes_down(const table_view& view, const proto::Trigger& x) {
   // A time of 0 includes nodes however long ago they went down.
   auto own = workers_for(x, workers_in(rows, 0));
   return !own.empty() && std::ranges::none_of(own, &known_worker::healthy);
+}
+
+proto::LastRun missed_run(const proto::Trigger& x, int64_t due,
+                          const std::string& why) {
+  proto::LastRun out;
+  out.set_trigger(x.name());
+  out.set_state(proto::SKIPPED);
+  out.set_scheduled_ms(due * 1'000);
+  out.set_cause(why);
+  return out;
 }
 
 } // namespace
@@ -63,16 +75,28 @@ void firing_desk::give_up(const due_run& x, proto::TaskState state,
   records.add(row);
 }
 
-void firing_desk::missed(const std::string& trigger, int64_t due) {
-  if (!here.node.empty())
+void firing_desk::missed(const proto::Trigger& x, int64_t due,
+                         const time_zone& zone) {
+  constexpr auto why = "it could not start in time, and its 'missed' or "
+                       "'within' allows no late run";
+  if (here.node.empty())
+    records.add(missed_run(x, due, why));
+  // The service may have been on another node; see `check_nodes`.
+  else if (service_of(x).empty())
+    give_up({x.name(), {}, firing_key(x.name(), due, zone), due},
+            proto::SKIPPED, why);
+}
+
+void firing_desk::check_nodes(const table_view& view, const proto::Trigger& x,
+                              int64_t due, const time_zone& zone) {
+  if (!get_firings(view, x.name(), firing_key(x.name(), due, zone)).empty())
     return;
-  proto::LastRun x;
-  x.set_trigger(trigger);
-  x.set_state(proto::SKIPPED);
-  x.set_scheduled_ms(due * 1'000);
-  x.set_cause("it could not start in time, and its 'missed' or 'within' allows "
-              "no late run");
-  records.add(x);
+  auto why = find_obstacle(view, x);
+  // Such a node reports a firing before it starts it; others at its end.
+  if (why.empty() && !service_of(x).empty())
+    why = "the node of its service " + service_of(x) + " has not started it";
+  if (!why.empty())
+    records.add(missed_run(x, due, why));
 }
 
 void firing_desk::settled(const due_run& x, const run_fate& fate, int64_t now) {

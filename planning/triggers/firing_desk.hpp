@@ -5,6 +5,7 @@
 
 #include "planning/triggers/due_run.hpp"
 #include "planning/triggers/firing_records.hpp"
+#include "runtime/calendar/time_zones.hpp"
 #include "runtime/trigger/trigger_troubles.hpp"
 
 #include <string>
@@ -29,7 +30,12 @@ struct firing_desk {
                const std::string& why);
 
   /// Records that a trigger's latest due time has passed without a run.
-  void missed(const std::string& trigger, int64_t due);
+  void missed(const proto::Trigger& x, int64_t due, const time_zone& zone);
+
+  /// Records a past due time of a trigger that nodes start as missed, if no
+  /// node can have started it. A later report of a run replaces the record.
+  void check_nodes(const table_view& view, const proto::Trigger& x, int64_t due,
+                   const time_zone& zone);
 
   /// Records a failed start of a run: a refusal as a wait of its trigger, and a
   /// permanent failure in the trigger's history.

@@ -4,6 +4,7 @@
 #include "planning/triggers/node_firings.hpp"
 
 #include "planning/runs/run_ends.hpp"
+#include "planning/triggers/event_relay.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -14,6 +15,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <functional>
 #include <map>
 #include <utility>
 
@@ -26,6 +28,12 @@ constexpr int64_t time_to_report_ms = 5'000;
 
 bool is_unsuccessful_firing(const proto::NodeFiring& x) {
   return has_ended(x.state()) && x.state() != proto::SUCCEEDED;
+}
+
+/// Returns whether a node had no run for a due time, because it was too late.
+bool is_missed_time(const proto::NodeFiring& x) {
+  return x.state() == proto::SKIPPED && x.run().empty()
+         && event_of_firing(x.key()) == 0;
 }
 
 proto::Cause cause_on_node(const proto::NodeFiring& x) {
@@ -100,8 +108,12 @@ std::optional<proto::RunEnd> find_end(const table_view& view,
     set_result_from_note(out, x.note());
     return out;
   }
+  std::stable_partition(reports.begin(), reports.end(),
+                        std::not_fn(is_missed_time));
   auto found = std::ranges::find_if(reports, is_unsuccessful_firing);
   auto& guilty = found == reports.end() ? x : *found;
+  if (is_missed_time(guilty))
+    out.set_state(proto::SKIPPED);
   out.mutable_error()->set_message(guilty.note());
   *out.mutable_cause() = cause_on_node(guilty);
   return out;

@@ -27,12 +27,17 @@ due_list::entry make_due_entry(std::optional<int64_t> due, int64_t delay) {
   return due ? due_list::entry{*due, *due + delay} : due_list::entry{};
 }
 
-/// Converts a time from the tables to seconds. A time in the future came from a
-/// wrong clock and is ignored. The last minute is then checked again, in case
-/// the former leader died in it; idempotency keys prevent duplicate runs.
+/// Returns whether a date from the tables came from a clock that was wrong, and
+/// not just a little ahead.
+bool is_far_ahead(int64_t ms, int64_t now) {
+  return ms / 1'000 > now + small_step_s;
+}
+
+/// Converts a date from the tables to seconds. One from a wrong clock is
+/// ignored. The last minute is then checked again, in case the former leader
+/// died in it; idempotency keys prevent duplicate runs.
 int64_t known_time(int64_t ms, int64_t now) {
-  auto time = ms / 1'000;
-  return time <= now ? time : now - late_after_s;
+  return is_far_ahead(ms, now) ? now - late_after_s : ms / 1'000;
 }
 
 } // namespace
@@ -62,6 +67,12 @@ std::vector<int64_t> times_to_start(const schedule& x,
   auto out = x.last(earliest - 1, now - late_after_s - 1, max_runs);
   out.insert(out.end(), fresh.begin(), fresh.end());
   return out;
+}
+
+int64_t edit_time_ms(const table_view& view, int64_t now_ms) {
+  auto handled = get_handled(view);
+  return is_far_ahead(handled, now_ms / 1'000) ? now_ms
+                                               : std::max(handled, now_ms);
 }
 
 // -- modifiers ----------------------------------------------------------------
@@ -97,13 +108,13 @@ void trigger_planner::load(const table_view& view, int64_t now) {
     return;
   if (next_kind_ == definition_kind::trigger && last_name_.empty())
     events_.begin(view, now);
-  auto handled = known_time(get_handled(view), now);
+  recorded_ = known_time(get_handled(view), now);
   size_t rows = 0;
   auto kind = *next_kind_;
   for_each_definition(view, kind, last_name_, [&](auto& row) {
     last_name_ = kind == definition_kind::flow ? row.flow().name()
                                                : row.trigger().name();
-    set(view, row, handled, now);
+    set(view, row, now);
     for (auto& firing : get_firings(view, last_name_)) {
       note_failure(view, firing);
       ++rows;
@@ -120,28 +131,22 @@ void trigger_planner::load(const table_view& view, int64_t now) {
 
 void trigger_planner::changed(const table_view& view, const std::string& name,
                               int64_t now) {
-  auto* known = triggers_.find(name);
-  auto owed = owed_.find(name);
-  auto due = owed != owed_.end() ? owed->second.first + owed->second.delay
-             : known             ? known->wake
-                                 : 0;
   triggers_.erase(name);
   events_.erase(name);
   of_nodes_.erase(name);
   absent_.erase(name);
   owed_.erase(name);
   desk_.troubles.changed(name);
+  recorded_ = known_time(get_handled(view), now);
   if (auto row = get_trigger(view, name))
-    set(view, *row, due == due_list::never ? 0 : due - 1, now);
+    set(view, *row, now);
 }
 
 void trigger_planner::set(const table_view& view,
-                          const proto::DefinitionRow& row, int64_t handled,
-                          int64_t now) {
+                          const proto::DefinitionRow& row, int64_t now) {
   if (!row.has_trigger() && !row.flow().has_trigger())
     return;
   auto trigger = trigger_in(row);
-  auto times = schedule_of(view, trigger, desk_.node);
   auto is_here = starts_at(desk_.here, trigger);
   if (!is_here && desk_.here.node.empty())
     of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
@@ -151,14 +156,11 @@ void trigger_planner::set(const table_view& view,
   if (!row.paused() && (is_here || desk_.here.node.empty()))
     events_.set(trigger, row.since_event(), desk_.here,
                 row.cluster_since_event());
-  if (row.paused() || !is_here)
+  if (row.paused() || (!is_here && !desk_.here.node.empty()))
     return triggers_.set(trigger.name(), {});
-  auto delay = delay_of(trigger);
-  auto after = known_time(row.since_ms(), now);
-  // Only the cluster knows whether runs have started that were due before the
-  // service moved to this node.
-  if (service_of(trigger).empty())
-    after = std::max(handled - delay, after);
+  auto times = due_times(view, row, now);
+  auto delay = delay_here(trigger);
+  auto after = handled_until(view, row, now);
   // With an invalid schedule any time may be due. The next plan reports the
   // error.
   if (!times)
@@ -166,6 +168,39 @@ void trigger_planner::set(const table_view& view,
                          {after + 1, std::min(now, after + 1 + delay)});
   triggers_.set(trigger.name(),
                 make_due_entry(times.value().next(after), delay));
+}
+
+result<schedule> trigger_planner::due_times(const table_view& view,
+                                            const proto::DefinitionRow& row,
+                                            int64_t now) const {
+  auto out = schedule_of(view, trigger_in(row), desk_.node);
+  if (out && !is_far_ahead(row.since_ms(), now))
+    out.value().begin_after(row.since_ms() / 1'000,
+                            {row.carried_s().begin(), row.carried_s().end()});
+  return out;
+}
+
+int64_t trigger_planner::delay_here(const proto::Trigger& x) const {
+  return delay_of(x) + (starts_at(desk_.here, x) ? 0 : late_after_s);
+}
+
+int64_t trigger_planner::handled_until(const table_view& view,
+                                       const proto::DefinitionRow& row,
+                                       int64_t now) const {
+  auto trigger = trigger_in(row);
+  auto out = known_time(row.since_ms(), now);
+  if (!row.carried_s().empty())
+    out = std::min(out, row.carried_s(0) - 1);
+  auto handled = known_time(get_handled(view), now);
+  // Progress from before an edit says nothing about the new schedule.
+  auto is_outdated
+    = handled <= row.edited_ms() / 1'000 && !is_far_ahead(row.edited_ms(), now);
+  // Only the cluster knows whether runs have started that were due before the
+  // service moved to this node.
+  auto has_moved = !desk_.here.node.empty() && !service_of(trigger).empty();
+  return is_outdated || has_moved
+           ? out
+           : std::max(out, handled - delay_here(trigger));
 }
 
 void trigger_planner::note_failure(const table_view& view,
@@ -213,13 +248,15 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
   if (!row || row->paused())
     return changed(view, name, now);
   auto trigger = trigger_in(*row);
+  if (!starts_at(desk_.here, trigger))
+    return watch(view, *row, now);
   auto& x
     = owed_
         .try_emplace(name, flight{triggers_.find(name)->due, delay_of(trigger)})
         .first->second;
   triggers_.set(name, {});
   auto obstacle = desk_.find_obstacle(view, trigger);
-  auto times = obstacle.empty() ? schedule_of(view, trigger, desk_.node)
+  auto times = obstacle.empty() ? due_times(view, *row, now)
                                 : error{ec::conflict, obstacle};
   x.refused = !times;
   if (!times) {
@@ -232,13 +269,27 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
     std::reverse(x.rest.begin(), x.rest.end());
     if (x.rest.empty() && get_format(view) >= causes_format)
       for (auto due : times.value().last(x.first - 1, until, 1))
-        desk_.missed(name, due);
+        desk_.missed(trigger, due, times.value().zone());
     x.after = make_due_entry(times.value().next(std::max(until, x.first - 1)),
                              x.delay);
   }
   add_runs(view, trigger, times.value().zone(), now, x, out);
   if (x.open.empty())
     land(name, now);
+}
+
+void trigger_planner::watch(const table_view& view,
+                            const proto::DefinitionRow& row, int64_t now) {
+  auto trigger = trigger_in(row);
+  auto times = due_times(view, row, now);
+  if (!times)
+    return triggers_.set(trigger.name(), {});
+  auto delay = delay_here(trigger);
+  auto after = triggers_.find(trigger.name())->due - 1;
+  for (auto due : times.value().last(after, now - delay, 1))
+    desk_.check_nodes(view, trigger, due, times.value().zone());
+  triggers_.set(trigger.name(),
+                make_due_entry(times.value().next(now - delay), delay));
 }
 
 void trigger_planner::add_runs(const table_view& view,
@@ -304,6 +355,20 @@ trigger_planner::owed_since(const std::string& name) const {
   return x == owed_.end() ? std::nullopt : std::optional{x->second.first};
 }
 
+std::vector<int64_t> trigger_planner::unstarted(const table_view& view,
+                                                const proto::DefinitionRow& row,
+                                                int64_t until,
+                                                size_t max_times) const {
+  auto name = trigger_in(row).name();
+  auto times = due_times(view, row, until);
+  if (!times || row.paused())
+    return {};
+  auto* known = triggers_.find(name);
+  auto first = owed_since(name).value_or(
+    known ? known->due : handled_until(view, row, until) + 1);
+  return times.value().last(first - 1, until, max_times);
+}
+
 std::optional<proto::DefinitionCommand>
 trigger_planner::progress(int64_t now) const {
   if (!is_loaded() || !desk_.records.empty())
@@ -312,7 +377,8 @@ trigger_planner::progress(int64_t now) const {
   for (auto& [name, x] : owed_)
     handled = std::min(handled, x.first + x.delay - 1);
   proto::DefinitionCommand out;
-  out.set_handled_ms(handled * 1'000);
+  // An edit can make a trigger late, but undoes nothing that has started.
+  out.set_handled_ms(std::max(handled, recorded_) * 1'000);
   out.set_handled_event(events_.handled());
   return out;
 }

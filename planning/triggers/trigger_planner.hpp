@@ -56,7 +56,7 @@ public:
   /// Reads some triggers; repeat it until all are loaded.
   void load(const table_view& view, int64_t now);
 
-  /// Reads a trigger again after a user has changed it.
+  /// Reads a trigger again after a user has changed it, as a new leader would.
   void changed(const table_view& view, const std::string& name, int64_t now);
 
   /// Returns the runs that must start now, or some of them. Each run is open
@@ -101,6 +101,21 @@ public:
   /// Returns the first due time that a trigger has yet to start, if it is late.
   std::optional<int64_t> owed_since(const std::string& name) const;
 
+  /// Returns the times of a schedule since its last edit, and those that the
+  /// edit has carried over.
+  result<schedule> due_times(const table_view& view,
+                             const proto::DefinitionRow& row,
+                             int64_t now) const;
+
+  /// Returns the time up to which the tables show that a trigger has fired.
+  int64_t handled_until(const table_view& view, const proto::DefinitionRow& row,
+                        int64_t now) const;
+
+  /// Returns the last due times up to *until* whose runs may not have started.
+  std::vector<int64_t> unstarted(const table_view& view,
+                                 const proto::DefinitionRow& row, int64_t until,
+                                 size_t max_times) const;
+
   const due_list& triggers() const {
     return triggers_;
   }
@@ -135,9 +150,15 @@ private:
     due_list::entry after{};
   };
 
-  /// @param handled Time up to which everything has started.
   void set(const table_view& view, const proto::DefinitionRow& row,
-           int64_t handled, int64_t now);
+           int64_t now);
+
+  /// Returns how long after a due time the planner handles it.
+  int64_t delay_here(const proto::Trigger& x) const;
+
+  /// Checks that nodes could start the last due time of their trigger.
+  void watch(const table_view& view, const proto::DefinitionRow& row,
+             int64_t now);
 
   void plan_times(const table_view& view, int64_t now, trigger_plan& out);
 
@@ -179,11 +200,18 @@ private:
 
   /// Latest time observed.
   int64_t latest_ = 0;
+
+  /// The progress in the tables when a trigger was last read.
+  int64_t recorded_ = 0;
 };
 
 /// @param node Name of this node, which may lack a time zone.
 result<schedule> schedule_of(const table_view& view, const proto::Trigger& x,
                              const std::string& node);
+
+/// Returns the date from which an edit applies: *now_ms*, unless a former
+/// leader whose clock was a little ahead has handled later times.
+int64_t edit_time_ms(const table_view& view, int64_t now_ms);
 
 /// Returns the times for which a trigger must start runs now.
 /// @param first First time that was not handled.

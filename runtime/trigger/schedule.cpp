@@ -105,7 +105,17 @@ result<> schedule::add_cron(const std::string& text) {
   return ok();
 }
 
+void schedule::begin_after(int64_t since, const std::vector<int64_t>& kept) {
+  for (auto time : kept)
+    if (time <= since && next(time - 1) == time)
+      kept_.insert(time);
+  since_ = since;
+}
+
 std::optional<int64_t> schedule::next(int64_t after) const {
+  if (auto time = kept_.upper_bound(after); time != kept_.end())
+    return *time;
+  after = std::max(after, since_);
   while (auto found = next_time(after)) {
     auto day = day_of(zone_.to_local(*found));
     if (!free_days_.contains(day))

@@ -11,6 +11,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <optional>
 #include <set>
 #include <string>
@@ -29,6 +30,9 @@ public:
   ///          as in `zone: there is no time zone 'Europe/Berln'`.
   static result<schedule> make(const proto::Schedule& x,
                                const calendar_finder& find);
+
+  /// Removes the times up to *since*, except those in *kept*.
+  void begin_after(int64_t since, const std::vector<int64_t>& kept);
 
   /// Returns the first time after *after*; `nullopt` if there is none.
   std::optional<int64_t> next(int64_t after) const;
@@ -69,6 +73,11 @@ private:
 
   /// Days on which it is not due, counted from 1970-01-01.
   std::set<int64_t> free_days_;
+
+  /// Up to this time, it is only due at the times in `kept_`.
+  int64_t since_ = std::numeric_limits<int64_t>::min();
+
+  std::set<int64_t> kept_;
 };
 
 /// Renders a time for users, e.g. "2026-11-24 02:30 CET".

@@ -102,6 +102,7 @@ proto::DefinitionRow changed_row(context ctx, definition_kind what,
 /// Makes a trigger ignore everything that was due up to now.
 void begin_anew(context ctx, proto::DefinitionRow& row) {
   row.set_since_ms(ctx.date_ms);
+  row.clear_carried_s();
   if (get_format(ctx.view) >= events_format)
     row.set_since_event(get_node_list_head(ctx.view).last_event);
 }
@@ -112,6 +113,7 @@ void follow_schedule(context ctx, const proto::Schedule* before,
   using google::protobuf::util::MessageDifferencer;
   if (!after) {
     row.clear_since_ms();
+    row.clear_carried_s();
     row.clear_since_event();
     row.clear_paused();
   } else if (!before || !MessageDifferencer::Equals(*before, *after)) {
@@ -176,6 +178,20 @@ void set_paused(context ctx, const std::string& name, bool paused) {
   if (!paused)
     begin_anew(ctx, *row);
   put_definition(ctx.view, *row);
+}
+
+/// Records where the leader wants the due times of changed triggers to
+/// continue.
+void edit_schedules(context ctx, const proto::DefinitionCommand& command) {
+  for (auto& x : command.schedule_edits())
+    if (auto row = x.trigger().size() <= max_flow_name_bytes
+                     ? get_trigger(ctx.view, x.trigger())
+                     : std::nullopt) {
+      row->set_since_ms(x.since_ms());
+      *row->mutable_carried_s() = x.carried_s();
+      row->set_edited_ms(command.edited_ms());
+      put_definition(ctx.view, *row);
+    }
 }
 
 /// Returns whether the firing has ended somewhere, or another node starts it.
@@ -262,6 +278,7 @@ void apply_definition(context ctx, const proto::DefinitionCommand& command,
     set_paused(ctx, name, true);
   for (auto& name : command.resume())
     set_paused(ctx, name, false);
+  edit_schedules(ctx, command);
   set_origins(ctx, command);
   if (command.handled_ms() > 0)
     put_handled(ctx.view, std::min(command.handled_ms(), max_time_ms));
