@@ -19,11 +19,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdio>
 #include <filesystem>
+#include <iterator>
 #include <optional>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -181,6 +184,8 @@ private:
       counts_.tasks += counts.value().tasks;
       counts_.unfinished += counts.value().unfinished;
       counts_.interrupted += counts.value().interrupted;
+      std::ranges::copy(counts.value().paused,
+                        std::back_inserter(counts_.paused));
     }
     auto done = fill_chunks(tables_in_folder(groups.value(), names));
     return done ? finish_restore(config_.data.dir) : done;
@@ -235,6 +240,15 @@ void describe(const remains& from) {
     count(from.group_names().size(), "group").c_str());
 }
 
+void report_paused(const std::vector<task_id>& ids) {
+  std::printf("%s paused: work with --retry-on never may have run since the "
+              "backup. Check each, then use 'coppice resume ID' or 'coppice "
+              "cancel ID':\n",
+              count(ids.size(), "task").c_str());
+  for (auto& id : ids)
+    std::printf("  %s\n", to_string(id).c_str());
+}
+
 void report(const node_config& config, const restore_counts& counts) {
   std::printf("%s restored to %s: %llu not ended, of which %llu were running "
               "and will start again\n",
@@ -242,6 +256,8 @@ void report(const node_config& config, const restore_counts& counts) {
               printable(config.data.dir.string()).c_str(),
               static_cast<unsigned long long>(counts.unfinished),
               static_cast<unsigned long long>(counts.interrupted));
+  if (!counts.paused.empty())
+    report_paused(counts.paused);
   if (config.cluster.managers.size() > 1)
     std::printf("node %s starts the new cluster; start the other managers with "
                 "empty data folders, and they will join it\n",

@@ -4,6 +4,7 @@
 #include "storage/state_machine/restore.hpp"
 
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/task/task_state.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/file_rows.hpp"
@@ -11,6 +12,7 @@
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/state_machine/restore_holds.hpp"
 #include "storage/tables/formats.hpp"
 #include "storage/tables/tables.hpp"
 
@@ -282,6 +284,11 @@ bool restoration::go_on(table_view& view, size_t limit) {
     }
     put_task(view, id, row);
   }
+  for (auto& [id, before] : rows)
+    if (!has_ended(before.state()) && hold_after_restore(ctx, id))
+      counts_.paused.push_back(id);
+  continue_wholes(ctx);
+  store_accounts(ctx);
   return seen == limit;
 }
 

@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <vector>
 
 namespace coppice::state_machine {
 
@@ -33,6 +34,8 @@ struct restore_counts {
   uint64_t unfinished = 0;
   /// Tasks that were leased when the backup was made.
   uint64_t interrupted = 0;
+  /// Tasks that the restore has paused; see `hold_after_restore`.
+  std::vector<task_id> paused;
 };
 
 /// Turns the tables of a backup into those of a cluster that starts over.
@@ -52,7 +55,7 @@ public:
   void begin(table_view& view);
 
   /// All further steps: raises the attempt numbers of *limit* tasks in each
-  /// step, ordered by id.
+  /// step, ordered by id, and pauses those that must never start twice.
   /// @returns Whether there may be more tasks.
   bool go_on(table_view& view, size_t limit);
 
