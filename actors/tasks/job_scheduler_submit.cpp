@@ -15,6 +15,7 @@
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/retry_default.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/submit_item.hpp"
@@ -96,8 +97,13 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   std::vector<result<accepted>> items;
   items.reserve(static_cast<size_t>(request.specs_size()));
   checked_spec_ptr previous;
-  for (auto& spec : *request.mutable_specs())
-    items.push_back(accept(std::move(spec), products, previous));
+  auto has_defaults = expect_format(*store, safe_defaults_format).has_value();
+  for (auto& spec : *request.mutable_specs()) {
+    auto& x = items.emplace_back(accept(std::move(spec), products, previous));
+    // The jobs of runs get the default from their definitions instead.
+    if (x && has_defaults)
+      record_retry_default(x.value().checked->spec, x.value().bytes);
+  }
   auto batch = std::make_shared<submission>();
   batch->promise = self->make_response_promise<proto::Reply>();
   batch->owner = owner_named_by(asked.by());

@@ -16,6 +16,7 @@
 #include "runtime/event/event_data.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/retry_default.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/last_run_concern.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
@@ -23,6 +24,7 @@
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -212,6 +214,8 @@ void trigger_scheduler_state::change(
   proto::Request asked, caf::typed_response_promise<proto::Reply> promise) {
   auto time_ms = options.clock();
   auto& request = asked.change_flows();
+  if (expect_format(*store, safe_defaults_format))
+    record_retry_default(*asked.mutable_change_flows()->mutable_change());
   auto& x = request.change();
   auto okay = expect_format(*store, format_needed_by(x).format);
   proto::Reply done;

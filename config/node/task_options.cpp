@@ -177,7 +177,9 @@ std::vector<task_option> placement_options() {
 std::vector<task_option> retry_options() {
   using enum task_option::shape;
   return {
-    {"attempts", "N", "maximum number of attempts, 1 to 1000",
+    {"attempts", "N",
+     "maximum number of attempts, 1 to 1000 (default 3, but a command that "
+     "fails runs once)",
      [](spec& to, option_value x) {
        return set_parsed(parse_up_to_1000(x),
                          [&](auto n) { to.mutable_retry()->set_attempts(n); });
@@ -199,7 +201,7 @@ std::vector<task_option> retry_options() {
      "exit_2",
      add_final_errors, list},
     {"retry_on", "WHEN",
-     "when to retry: failure (default): after any failure; loss: only if the "
+     "when to retry: failure: also if the command fails; loss: only if the "
      "node is lost; never: do not start twice, even after a drain",
      set_retry_on},
     {"timeout", "TIME",

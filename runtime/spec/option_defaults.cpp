@@ -4,21 +4,8 @@
 #include "runtime/spec/option_defaults.hpp"
 
 #include "runtime/spec/kind_table.hpp"
-#include "runtime/spec/task_resources.hpp"
 
 namespace coppice {
-
-namespace {
-
-/// Returns how many attempts it takes for the memory to grow to `ram_max`.
-uint32_t count_ram_sizes(const proto::TaskResources& x) {
-  uint32_t n = 1;
-  for (auto at = x.ram_bytes(); next_ram(x, at) > at; at = next_ram(x, at))
-    ++n;
-  return n;
-}
-
-} // namespace
 
 void complete_options(proto::TaskSpec& x) {
   if (auto& y = x.exec().runs_in(); y.setup().path() + y.image() == "none")
@@ -32,9 +19,6 @@ void complete_options(proto::TaskSpec& x) {
   if (!kind)
     return;
   auto rule = effective_retry(x, *kind);
-  if (auto n = count_ram_sizes(x.exec().resources());
-      x.retry().attempts() == 0 && n > rule.attempts)
-    x.mutable_retry()->set_attempts(n);
   if (!x.retry().has_max_backoff() && rule.backoff > rule.max_backoff)
     *x.mutable_retry()->mutable_max_backoff() = x.retry().backoff();
 }

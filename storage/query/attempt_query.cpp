@@ -13,6 +13,7 @@
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_retry_rule.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -155,10 +156,9 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
       head && head->attempt() == key.attempt)
     out.since_ms = std::max(out.since_ms, written_ms_of(*head) - shift_ms);
   auto spec = read_rules(view, key.task, *row);
-  auto kind = get_kind(view, spec.kind()).value_or(proto::KindInfo{});
   auto tries
     = row->tries() + (has_earned_try(view, key.task, *row, spec) ? 0 : 1);
-  out.has_try = decide_retry(effective_retry(spec, kind), tries,
+  out.has_try = decide_retry(retry_rule_of(view, key.task, *row, spec), tries,
                              "lease_expired", key.task)
                   .again
                 && spec.retry().retry_on() != proto::RETRY_NEVER;

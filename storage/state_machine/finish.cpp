@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/spec/retry_default.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
@@ -10,11 +11,14 @@
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/rows/task_retry_rule.hpp"
 #include "storage/rows/task_warnings.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/state_machine/own_failures.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace coppice::state_machine {
 
@@ -87,9 +91,9 @@ bool is_mishap(const finish_item& x) {
 bool forbids_restart(context ctx, const task_id& id, const proto::TaskRow& row,
                      const finish_item& x) {
   auto why = reason_of(x);
-  auto may_have_run
-    = x.started() || is_lost_with_node(x) || why == proto::RESTORED;
-  if (!may_have_run || why == proto::OPTIONS_CHANGED
+  auto may_have_run = x.started() || is_lost_with_node(x);
+  // A restore pauses the task instead.
+  if (!may_have_run || why == proto::OPTIONS_CHANGED || why == proto::RESTORED
       || get_format(ctx.view) < dependencies_format)
     return false;
   auto rule = read_rules(ctx.view, id, row).retry().retry_on();
@@ -212,12 +216,13 @@ std::chrono::milliseconds uncounted_pause(const proto::TaskRow& row) {
 }
 
 /// Applies the retry policy to a failure that may count as a try.
+/// @param has_grown The next attempt would get more memory.
 void follow_try(context ctx, const task_id& id, proto::TaskRow& row,
-                const finish_item& item) {
+                const finish_item& item, bool has_grown) {
   // The spec is decoded only after a failure, which is rare.
   auto spec = read_rules(ctx.view, id, row);
   auto kind = get_kind(ctx.view, spec.kind()).value_or(proto::KindInfo{});
-  auto rule = effective_retry(spec, kind);
+  auto rule = retry_rule_of(ctx.view, id, row, spec);
   auto& code = item.error().code();
   if (is_mishap(item) && std::ranges::count(rule.final_errors, code) == 0
       && (has_earned_try(ctx.view, id, row, spec)
@@ -226,7 +231,9 @@ void follow_try(context ctx, const task_id& id, proto::TaskRow& row,
     return wait_again(ctx, id, row, min_uncounted_pause);
   }
   row.set_tries(row.tries() + 1);
-  if (item.is_final() && get_format(ctx.view) >= resume_format)
+  if ((item.is_final() && get_format(ctx.view) >= resume_format)
+      || (runs_once(spec.retry()) && !has_grown
+          && is_own_failure(ctx, id, row, item)))
     return end_task(ctx, id, row, proto::FAILED, proto::FINAL_ERROR);
   auto next = decide_retry(rule, row.tries(), code, id);
   if (next.again && row.tries() + 1 == rule.attempts && item.avoid_ms() > 0
@@ -247,6 +254,7 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
   if (row.cancel_requested() || (job && job->cancel_requested()))
     return end_task(ctx, id, row, proto::CANCELLED, proto::CANCEL_REQUESTED);
   row.set_reason(reason_of(item));
+  auto had_memory = std::pair{row.memory_bytes(), row.ram_bytes()};
   if (row.memory_bytes() > 0 && ran_out_of_memory(row, item))
     grow_memory(ctx, id, row);
   if (item.error().code() == out_of_memory_code
@@ -270,7 +278,8 @@ void follow_failure(context ctx, const task_id& id, proto::TaskRow& row,
     row.set_full_disks(row.full_disks() + 1);
     return wait_again(ctx, id, row, uncounted_pause(row));
   }
-  follow_try(ctx, id, row, item);
+  follow_try(ctx, id, row, item,
+             had_memory != std::pair{row.memory_bytes(), row.ram_bytes()});
 }
 
 /// Does the same, and counts restarts that cost no try and achieve nothing.

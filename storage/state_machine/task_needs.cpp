@@ -5,15 +5,15 @@
 
 #include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/retry_default.hpp"
 #include "runtime/text/message_text.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
 
-#include <google/protobuf/util/message_differencer.h>
-
 #include <algorithm>
+#include <utility>
 
 namespace coppice::state_machine {
 
@@ -61,7 +61,7 @@ bool is_same_but_for_priority(std::string_view a, std::string_view b) {
   if (!parse_message(x, a) || !parse_message(y, b))
     return false;
   y.set_priority(x.priority());
-  return google::protobuf::util::MessageDifferencer::Equals(x, y);
+  return equals_across_defaults(std::move(x), std::move(y));
 }
 
 } // namespace
@@ -99,7 +99,7 @@ bool is_same_spec(std::string_view a, std::string_view b) {
   proto::TaskSpec y;
   return a == b
          || (parse_message(x, a) && parse_message(y, b)
-             && google::protobuf::util::MessageDifferencer::Equals(x, y));
+             && equals_across_defaults(std::move(x), std::move(y)));
 }
 
 proto::TaskNeeds needs_of(context ctx, const proto::SubmitCommand::Item& x) {

@@ -42,7 +42,7 @@ CAF_TEST_FIXTURE_SCOPE(failures_tests, fixture)
 CAF_TEST(one sentence says why a flow failed) {
   const std::string cause = "price, piece 1, on w2, exit 1: row 7 has no price";
   apply("flow = 'etl/nightly'\n[trigger]\ncron = '0 2 1 1 *'\n[jobs.price]\n"
-        "split = 2\nattempts = 1\n"
+        "split = 2\n"
         "script = '[ $COPPICE_PIECE = 0 ] || ! echo row 7 has no price'\n");
   apply("[trigger.'ops/alert']\non = 'failed:*'\nattempts = 1\n"
         "command = ['sh', '-c', 'echo \"$0\" >>"
@@ -69,6 +69,22 @@ CAF_TEST(one sentence says why a flow failed) {
   CAF_CHECK(prints({"flow", "history", "etl/nighly"}, "there is no flow"));
   CAF_CHECK(!prints({"flow", "history", "etl/nightly"}, "there is no flow"));
   CAF_CHECK(lines("alerts") == std::vector{cause});
+}
+
+CAF_TEST(a failed command runs once unless its owner asks for more) {
+  auto pay = [&](auto* file) { return "echo >>" + path(file) + "; exit 1"; };
+  auto id = id_of({"run", "--", "sh", "-c", pay("task")});
+  auto text
+    = "[trigger.'p/pay']\non = 'paid'\nscript = '" + pay("trigger") + "'\n";
+  apply(text);
+  CAF_CHECK(prints({"apply", path("definitions.toml")}, "is unchanged"));
+  CAF_CHECK_EQUAL(run({"trigger", "fire", "--wait", "p/pay"}).code, 1);
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
+  CAF_CHECK(lines("task").size() == 1 && lines("trigger").size() == 1);
+  CAF_CHECK(prints({"retry", id, "--retry-on=failure", "--max-backoff=1s"},
+                   "retry_on unset -> RETRY_ON_FAILURE"));
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
+  CAF_CHECK(lines("task").size() == 4);
 }
 
 CAF_TEST(a lost attempt keeps its output and its progress) {

@@ -9,6 +9,7 @@
 #include <caf/test/unit_test.hpp>
 
 #include <algorithm>
+#include <sstream>
 #include <string>
 #include <vector>
 
@@ -34,11 +35,16 @@ struct fixture : stored_data {
     return std::count(lines.begin(), lines.end(), '\n');
   }
 
-  /// Checks that applying the stored definitions again changes nothing.
+  /// Checks that applying the stored definitions again changes only their
+  /// default for retries, and that only once.
   void check_definitions() {
-    auto output = coppice({"apply", formats / "8/night.toml",
-                           formats / "8/triggers.toml"})
-                    .out;
+    const std::vector<std::string> words{"apply", formats / "8/night.toml",
+                                         formats / "8/triggers.toml"};
+    std::istringstream changes{coppice(words).out};
+    for (std::string line; std::getline(changes, line);)
+      CAF_CHECK(!line.starts_with(' ')
+                || line.ends_with(" changes once_by_default"));
+    auto output = coppice(words).out;
     for (std::string name :
          {"bank/night", "shop/receipt", "ops/wide", "ops/paused", "holidays"})
       CAF_CHECK(output.find(name + " is unchanged") != std::string::npos);

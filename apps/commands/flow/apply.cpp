@@ -13,6 +13,7 @@
 #include "config/definitions/user_input.hpp"
 #include "proto/client.pb.h"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/retry_default.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/stable_hash.hpp"
@@ -372,8 +373,12 @@ exit_code apply_all(context& ctx, apply_input order) {
     return code;
   if (!ctx.expect_format(format_needed_by(all), code))
     return code;
-  if (!fetch_known_definitions(ctx, all, known, code))
+  auto format = ctx.find_format(safe_defaults_format, code);
+  if (!format || !fetch_known_definitions(ctx, all, known, code))
     return code;
+  // Compares the definitions in the form in which the leader stores them.
+  if (*format >= safe_defaults_format)
+    record_retry_default(all);
   if (!warn_of(ctx, find_other_sources(all, known), order.is_strict))
     return exit_code::refused;
   proto::Request request;

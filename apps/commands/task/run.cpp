@@ -175,7 +175,7 @@ Software:   --script FILE         send this script and run it
             --env KEY=VALUE       set an environment variable
 Resources:  --cpus N, --ram SIZE, --gpus N
 Limits:     --timeout TIME        total for all attempts, such as 2h
-            --attempts N          tries before the task fails (default 3)
+            --attempts N          run a failing command up to N times
 When:       --after ID            start when this task has succeeded
             --split N|@FILE       run N times, or per line; --table for CSV
 Watching:   -w, --wait            show progress until the task has ended

@@ -6,7 +6,6 @@ from __future__ import annotations
 
 import base64
 import difflib
-import math
 import os
 import signal
 import warnings
@@ -210,13 +209,9 @@ def given_fields(options: Mapping[str, object], allowed: Collection[str]) -> Jso
 
 
 def complete(spec: Json) -> Json:
-    """Increases the defaults that would otherwise defeat a given option, as the command line does."""
+    """Increases the default that would otherwise defeat a long backoff, as the command line does."""
     if seconds(spec.get("retry", {}).get("backoff", 0)) > 60:
         spec["retry"].setdefault("maxBackoff", spec["retry"]["backoff"])
-    asked = spec.get("exec", {}).get("resources", {})
-    if 0 < 4 * asked.get("ramBytes", 0) < asked.get("ramMaxBytes", 0):
-        doublings = math.ceil(math.log2(asked["ramMaxBytes"] / asked["ramBytes"]))
-        spec.setdefault("retry", {}).setdefault("attempts", 1 + doublings)
     return spec
 
 

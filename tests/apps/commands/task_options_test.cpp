@@ -169,15 +169,6 @@ CAF_TEST(the command line refuses an option without the one it requires) {
   }
 }
 
-CAF_TEST(there are enough attempts to reach the most memory unless given) {
-  const std::string job
-    = "flow = 'p/f'\n[jobs.a]\ncommand = 'true'\nram = '1G'\n";
-  CAF_CHECK(from_file(job + "ram_max = '20G'").retry().attempts() == 6);
-  CAF_CHECK(from_file(job + "ram_max = '2G'").retry().attempts() == 0);
-  CAF_CHECK(from_file(job + "ram_max = '20G'\nattempts = 2").retry().attempts()
-            == 2);
-}
-
 CAF_TEST(a job overrules the memory of the defaults) {
   auto of = [](const std::string& ram) {
     return from_file("flow = 'p/f'\n[defaults]\nram = '64M'\nram_max = '1G'\n"

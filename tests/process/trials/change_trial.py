@@ -154,7 +154,7 @@ def check_broken_node(x):
     x.start(x.manager, good, bad)
     x.submit("--node=good", script=FRAMES)
     x.await_file("paused")
-    x.submit(script="mktemp")
+    x.submit("--attempts=3", script="mktemp")
     eventually(lambda: "nodeWait" in x.task(), "the wait", pause=0.1)
     printed = x.ask("explain", x.id)
     assert "keeps its last try for another node" in printed and "mktemp: " in printed, printed
