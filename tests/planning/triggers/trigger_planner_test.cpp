@@ -65,3 +65,8 @@ CAF_TEST(a time is not lost if the clock was ahead when the trigger was made) {
   f.record(start - 10);
   CAF_CHECK_EQUAL(f.started_by_next(start + 2), 1u);
 }
+
+CAF_TEST(a leader whose clock is a little behind fires nothing from before) {
+  fixture f{start + 4};
+  CAF_CHECK_EQUAL(f.started_by_next(start + 2), 0u);
+}
