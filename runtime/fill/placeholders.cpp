@@ -23,6 +23,8 @@ bool is_value_name(std::string_view x) {
   auto is_of_column = [](char c) {
     return (c & 0x80) != 0 || is_name({&c, 1}, 1);
   };
+  if (x.starts_with("event."))
+    x = without_blanks(x.substr(0, x.find(default_mark)));
   return (is_name(x, x.size()) && is_plain_letter(x.front()))
          || (x.starts_with(item_field_prefix)
              && std::ranges::all_of(x, is_of_column))
@@ -39,12 +41,13 @@ text_part parse_first_text_part(std::string_view text, bool is_path) {
   auto end = std::min(rest.find_first_of("{}"), rest.size());
   auto name = without_blanks(rest.substr(0, end));
   auto keeps_slashes = is_path && name.ends_with(":path");
-  if (keeps_slashes)
+  auto is_raw = name.ends_with(":raw");
+  if (keeps_slashes || is_raw)
     name = without_blanks(name.substr(0, name.rfind(':')));
   if (!rest.substr(end).starts_with(closing_braces) || !is_value_name(name))
     return {opening_braces, opening_braces};
   return {text.substr(0, opening_braces.size() + end + closing_braces.size()),
-          name, true, keeps_slashes};
+          name, true, keeps_slashes, is_raw};
 }
 
 } // namespace
@@ -82,6 +85,14 @@ std::string with_plain_names(std::string_view field, const std::string& text) {
     out += part.keeps_slashes ? "{{" + std::string{part.text} + "}}"
                               : part.source;
   return out;
+}
+
+bool has_raw_or_default(std::string_view text) {
+  return std::ranges::any_of(cut_at_placeholders(text), [](auto& x) {
+    return x.is_raw
+           || (x.is_name && x.text.starts_with("event.")
+               && x.text.find(default_mark) != x.text.npos);
+  });
 }
 
 result<std::string> fill_in(std::string_view text, const value_finder& value) {

@@ -17,6 +17,9 @@ namespace coppice {
 using value_finder
   = std::function<std::optional<std::string_view>(std::string_view)>;
 
+/// Begins the default in `{{event.NAME:-DEFAULT}}`.
+inline constexpr std::string_view default_mark = ":-";
+
 /// Returns *x* without leading and trailing blanks.
 std::string_view without_blanks(std::string_view x);
 
@@ -28,12 +31,14 @@ std::string quote_braces(std::string_view text);
 struct text_part {
   /// The part as it is written.
   std::string_view source;
-  /// The name of the placeholder, which may be a `date_form`, or the text that
-  /// *source* stands for.
+  /// The name of the placeholder, which may be a `date_form` or have a default,
+  /// or the text that *source* stands for.
   std::string_view text;
   bool is_name = false;
   /// It is written `{{NAME:path}}`.
   bool keeps_slashes = false;
+  /// It is written `{{NAME:raw}}`.
+  bool is_raw = false;
 };
 
 /// Cuts *text* into parts, none of them empty, by the rules of `fill_in`.
@@ -45,6 +50,9 @@ std::vector<text_part> cut_at_placeholders(std::string_view text,
 /// Returns a text of a payload with `{{NAME}}` for each `{{NAME:path}}`, for
 /// checks.
 std::string with_plain_names(std::string_view field, const std::string& text);
+
+/// Returns whether *text* has `{{NAME:raw}}` or a default.
+bool has_raw_or_default(std::string_view text);
 
 /// Replaces each `{{NAME}}` in *text* by its value, which is not expanded
 /// again. `{{{{` stands for `{{`. Braces around anything but a name, such as

@@ -50,8 +50,9 @@ public:
   /// Fills in a text that is JSON, so that no value can end its string.
   result<std::string> fill_json(std::string_view text);
 
-  /// Fills in all texts of a payload. After an error, *x* is partly filled in
-  /// and must be discarded.
+  /// Fills in all texts of a payload. In the script of `sh -c`, values are
+  /// quoted unless they are raw or the whole script. After an error, *x* is
+  /// partly filled in and must be discarded.
   result<> fill_payload(proto::TaskSpec& x, pass which);
 
   /// Returns the number of bytes that the texts have needed so far.
@@ -67,7 +68,18 @@ private:
   result<std::string> fill_field(std::string_view field, std::string_view text,
                                  pass which);
 
+  /// Fills in the script of a shell.
+  result<std::string> fill_script(std::string_view text, pass which);
+
   result<std::string> expand(const text_part& x, destination where, pass which);
+
+  /// Returns whether *x* stays for the pass of a piece.
+  bool is_left(const text_part& x, pass which) const;
+
+  /// Returns a value, which lives as long as the filler.
+  result<std::string_view> look_up(std::string_view name);
+
+  result<> spend(size_t bytes);
 
   source source_;
 

@@ -72,6 +72,10 @@ inline constexpr std::string_view runs_ranks_label = "@runs=ranks";
 /// support all of the above.
 inline constexpr std::string_view fills_fields_label = "@fills=fields";
 
+/// Label of the workers that quote a stored item in the script of a shell, and
+/// support all of the above.
+inline constexpr std::string_view quotes_items_label = "@quotes=items";
+
 /// Label of the workers that other machines cannot reach. A gang runs only on
 /// these, or only on others.
 inline constexpr std::string_view loopback_label = "@network=loopback";

@@ -3,6 +3,7 @@
 
 #include "runtime/spec/option_tables.hpp"
 
+#include "runtime/fill/payload_texts.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/label_rules.hpp"
@@ -223,6 +224,9 @@ constexpr option_field only_in_changes[] = {
 } // namespace option_rows
 
 constexpr worker_capability capability_rows[] = {
+  {quotes_items_label, // For 0.13.
+   [](auto& x) { return !x.split().stored_items().empty() && (has_values_in_script(x.exec()) || has_raw_or_default(x)); },
+   "no connected worker can quote the items of a list of this size for a shell; upgrade the workers"},
   {fills_fields_label,
    [](auto& x) { return !x.split().stored_items().empty() && !item_fields_in(x).empty(); },
    "no connected worker supports a table of this size; upgrade the workers"},

@@ -25,6 +25,8 @@ namespace {
 
 constexpr auto piece_variable = "COPPICE_PIECE";
 
+constexpr auto unstartable_mark = "--coppice-bad-input";
+
 struct allowance {
   double number = 0;
   bool is_share = false;
@@ -97,6 +99,15 @@ void make_unsendable(proto::RequestPayload& x, const error& why) {
   x.set_body(why.message);
 }
 
+/// Makes a command that fails on any worker, and carries the reason.
+void make_unstartable(proto::ExecPayload& x, const error& why) {
+  x.clear_script();
+  x.clear_argv();
+  x.add_argv("false");
+  x.add_argv(unstartable_mark);
+  x.add_argv(why.message);
+}
+
 /// @param item Null if the job has no items.
 void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
                 const std::string* item) {
@@ -111,9 +122,13 @@ void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
     auto found = (fields ? *fields : fields.emplace(*item)).find(name);
     return found ? found.value() : ""; // See `check_item_fields`.
   };
-  // Only a request can fail: other texts are plain, and their size is checked.
+  // Only a request or the script of a shell can fail: other texts are plain,
+  // and their size is checked.
   text_filler with{find, max_filled_bytes};
-  if (auto okay = with.fill_payload(x, text_filler::pass::piece); !okay)
+  auto okay = with.fill_payload(x, text_filler::pass::piece);
+  if (!okay && x.has_exec())
+    make_unstartable(*x.mutable_exec(), okay.error());
+  else if (!okay)
     make_unsendable(*x.mutable_request(), okay.error());
   if (!x.has_exec())
     return;
@@ -238,7 +253,7 @@ result<> give_item(proto::TaskSpec& x, const std::string& item) {
       return error{ec::invalid_argument, "the item " + found.error().message};
   fill_piece(x, piece_number(x), x.split().count(), &item);
   x.clear_split();
-  return ok();
+  return check_startable(x.exec());
 }
 
 result<> check_items(const proto::Split& x) {
@@ -259,6 +274,12 @@ result<> check_sendable(const proto::RequestPayload& x) {
   if (x.method().empty() && !x.body().empty())
     return error{ec::invalid_argument, x.body()};
   return check_request(x);
+}
+
+result<> check_startable(const proto::ExecPayload& x) {
+  if (x.argv_size() == 3 && x.argv(1) == unstartable_mark)
+    return error{ec::invalid_argument, x.argv(2)};
+  return ok();
 }
 
 result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {

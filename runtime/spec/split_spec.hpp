@@ -34,7 +34,8 @@ public:
   explicit split_spec(proto::TaskSpec job);
 
   /// Returns the spec for an attempt of a piece: one like any other. If
-  /// its item does not fit into a request, `check_sendable` refuses that. If
+  /// its item does not fit into a request or the script of a shell,
+  /// `check_sendable` or `check_startable` refuses that. If
   /// the items are stored, the spec keeps its split until `give_item`.
   /// @pre The spec of the job is checked, and has that piece.
   proto::TaskSpec piece(uint32_t number) const;
@@ -53,7 +54,8 @@ private:
 uint32_t piece_number(const proto::TaskSpec& x);
 
 /// Completes the spec of a piece whose item was stored.
-/// @returns `invalid_argument` if the item does not have a field that *x* uses.
+/// @returns `invalid_argument` if the item does not have a field that *x* uses,
+///          or does not fit into the script of a shell.
 result<> give_item(proto::TaskSpec& x, const std::string& item);
 
 /// Returns the placeholders `item.NAME` in the texts of *x*.
@@ -74,6 +76,10 @@ result<> check_items(const proto::Split& x);
 /// Checks the request of a task or piece just before it is sent.
 /// @returns `invalid_argument`
 result<> check_sendable(const proto::RequestPayload& x);
+
+/// Checks the command of a piece just before it starts.
+/// @returns `invalid_argument`
+result<> check_startable(const proto::ExecPayload& x);
 
 /// Checks the payload of a spec, and how it is split, if it is.
 /// @returns `invalid_argument`, as `check_spec` does.

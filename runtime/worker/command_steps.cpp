@@ -9,6 +9,7 @@
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/lease/cause.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/command_end.hpp"
@@ -60,6 +61,8 @@ void command_steps::on_start(command_step& step) {
       on_request_withdrawn(step);
     return enter(command_phase::launching);
   }
+  if (auto okay = check_startable(exec); !okay)
+    return on_not_started(step, failed("bad_input", okay.error().message));
   if (!exec.files().inputs().empty() || exec.has_runs_in() || resumes(exec)
       || spec_->has_split() || has_stored_checkpoint_ || has_previous_folder_)
     return begin_job(step, command_job::fetch_inputs);

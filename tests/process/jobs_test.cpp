@@ -43,7 +43,8 @@ CAF_TEST_FIXTURE_SCOPE(jobs_tests, fixture)
 CAF_TEST(a list of items is one however it was saved) {
   std::ofstream{path("items"), std::ios::binary}
     << "\xEF\xBB\xBFone two\r\n\r\n$HOME\r\n'x'";
-  auto script = "printf '%s\\n' \"$0\" >> " + path("out");
+  auto script
+    = "test \"$0\" = \"{{item}}\" && printf '%s\\n' {{item}} >> " + path("out");
   auto said = run({"run", "--wait", "--split", "@" + path("items"), "--", "sh",
                    "-c", script, "{{item}}"});
   CAF_CHECK_EQUAL(said.code, 0);
@@ -52,6 +53,17 @@ CAF_TEST(a list of items is one however it was saved) {
   CAF_CHECK_EQUAL(out[0], "$HOME");
   CAF_CHECK_EQUAL(out[1], "'x'");
   CAF_CHECK_EQUAL(out[2], "one two");
+}
+
+CAF_TEST(an item that a shell cannot take as a value fails its piece) {
+  std::ofstream{path("items")} << "$(touch " << path("out") << ")\n2\n";
+  auto id = submit({"--split", "@" + path("items"), "--keep-going", "--", "sh",
+                    "-c", "echo $(({{item}} * 3)) >> " + path("sums")});
+  CAF_CHECK_EQUAL(run({"watch", id}).code, 1);
+  auto piece = run({"task", "--json", id + "/0"}).out;
+  CAF_CHECK(piece.find("\"bad_input\"") != std::string::npos);
+  CAF_CHECK(lines("sums") == std::vector<std::string>{"6"});
+  CAF_CHECK(!std::ifstream{path("out")});
 }
 
 CAF_TEST(
