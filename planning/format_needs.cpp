@@ -4,7 +4,9 @@
 #include "planning/format_needs.hpp"
 
 #include "runtime/event/failed_events.hpp"
+#include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
+#include "runtime/flow/flow_texts.hpp"
 #include "runtime/flow/flow_values.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/dependencies.hpp"
@@ -66,6 +68,24 @@ bool has_path_placeholder(const proto::TaskSpec& x) {
                    &text_part::keeps_slashes);
 }
 
+bool flow_has_raw_or_default(const proto::Flow& x) {
+  auto out = false;
+  visit_flow_texts(
+    x, [&](auto&, auto& text, bool) { out = out || has_raw_or_default(text); });
+  return out;
+}
+
+bool uses_raw_or_default(const proto::DefinitionCommand& x) {
+  auto in_text = [](const std::string& y) { return has_raw_or_default(y); };
+  return any_of(x.put(), flow_has_raw_or_default)
+         || any_schedule(x, [&](auto& y) { return any_of(y.when(), in_text); })
+         || any_of(x.put_triggers(), [&](auto& y) {
+              return has_raw_or_default(y.task())
+                     || any_of(y.with(),
+                               [&](auto& z) { return in_text(z.second); });
+            });
+}
+
 /// A feature that needs a certain format, and predicates that detect its use.
 /// *in_task* is called for each task, including the jobs of flows and the tasks
 /// of triggers.
@@ -78,6 +98,9 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {safe_defaults_format, "{{NAME:raw}} and {{event.NAME:-DEFAULT}}"},
+   .in_task = [](auto& x) { return x.has_split() && has_raw_or_default(x); },
+   .in_change = uses_raw_or_default},
   {.need = {lasting_changes_format, "{{item.NAME}}"},
    .in_task = [](auto& x) { return count_pieces(x.split()) > 0 && !item_fields_in(x).empty(); },
    .in_change = [](auto& x) { return any_of(x.put(), uses_item_fields); }},

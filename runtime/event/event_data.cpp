@@ -4,6 +4,7 @@
 #include "runtime/event/event_data.hpp"
 
 #include "runtime/event/failed_events.hpp"
+#include "runtime/fill/placeholders.hpp"
 #include "runtime/json/json_members.hpp"
 #include "runtime/json/json_syntax.hpp"
 #include "runtime/json/proto_json.hpp"
@@ -59,14 +60,15 @@ public:
     return root_.json;
   }
 
-  std::string get(std::string_view path) {
+  /// Returns a field as JSON; null if there is none.
+  const std::string* find(std::string_view path) {
     auto* at = &root_;
     for (size_t begin = 0; at && begin <= path.size();) {
       auto name = path.substr(begin, path.find('.', begin) - begin);
       at = find_field(*at, name);
       begin += name.size() + 1;
     }
-    return at ? json_value_text(at->json).value_or("") : "";
+    return at ? &at->json : nullptr;
   }
 
 private:
@@ -89,6 +91,25 @@ private:
 
   value root_;
 };
+
+std::string_view without_event_default(std::string_view path) {
+  return without_blanks(path.substr(0, path.find(default_mark)));
+}
+
+/// See `event_value`.
+std::optional<std::string> find_event_value(const std::string& data,
+                                            std::string_view path) {
+  // Thousands of jobs, triggers and conditions may ask about the same event.
+  thread_local std::optional<parsed_event> last;
+  if (!last || last->data() != data)
+    last.emplace(data);
+  auto field = without_event_default(path);
+  auto* json = field.empty() ? nullptr : last->find(field);
+  if (auto mark = path.find(default_mark);
+      mark != path.npos && (!json || *json == "null" || *json == R"("")"))
+    return std::string{without_blanks(path.substr(mark + default_mark.size()))};
+  return json ? json_value_text(*json) : std::nullopt;
+}
 
 } // namespace
 
@@ -124,28 +145,32 @@ std::string event_data(const proto::Event& x) {
 }
 
 std::string event_value(const std::string& data, std::string_view path) {
-  if (data.empty() || path.empty())
-    return {};
-  // Thousands of jobs, triggers and conditions may ask about the same event.
-  thread_local std::optional<parsed_event> last;
-  if (!last || last->data() != data)
-    last.emplace(data);
-  return last->get(path);
+  return find_event_value(data, path).value_or("");
 }
 
 result<std::string> event_placeholder(const std::string& data,
-                                      std::string_view name) {
+                                      std::string_view name,
+                                      missing_field rule) {
   constexpr std::string_view prefix = "event.";
   if (name == "event")
     return data;
   if (!name.starts_with(prefix))
     return error{ec::not_found,
                  in_quotes("{{" + std::string{name} + "}}") + " has no value"};
-  if (name == "event.result"
+  if (without_event_default(name) == "event.result"
       && event_value(data, "name").starts_with(ended_prefix))
     if (auto why = event_value(data, "result_lost"); !why.empty())
       return error{ec::invalid_argument, "'{{event.result}}' is lost: " + why};
-  return event_value(data, name.substr(prefix.size()));
+  auto path = name.substr(prefix.size());
+  auto value = find_event_value(data, path);
+  if (value || rule == missing_field::is_empty)
+    return std::move(value).value_or("");
+  return error{ec::invalid_argument,
+               (data.empty()
+                  ? "no event started this run, so there is no field "
+                  : "the event has no field ")
+                 + in_quotes(path) + "; if it is optional, write "
+                 + in_quotes("{{" + std::string{name} + ":-DEFAULT}}")};
 }
 
 result<> check_event_data(const std::string& x) {

@@ -7,6 +7,7 @@
 #include "runtime/error.hpp"
 
 #include <cstddef>
+#include <cstdint>
 #include <initializer_list>
 #include <string>
 #include <string_view>
@@ -38,14 +39,20 @@ std::string event_data(const proto::Event& x);
 
 /// Returns a value from the data of an event; empty if there is none. Numbers
 /// stay as written, also in lists and objects, which lose their white space.
-/// @param path Names separated by dots: "order.id".
+/// @param path Names separated by dots: "order.id". A default may follow, as in
+///             "order.id:-0", for a field that is missing, null or empty.
 std::string event_value(const std::string& data, std::string_view path);
 
+/// What a placeholder gives for a field that the event does not have.
+enum class missing_field : uint8_t { fails, is_empty };
+
 /// Returns the value of `{{event}}` or `{{event.PATH}}`.
-/// @returns `not_found` for any other name, and `invalid_argument` for the
-///          result of a run if it is lost.
-result<std::string> event_placeholder(const std::string& data,
-                                      std::string_view name);
+/// @returns `not_found` for any other name, and `invalid_argument` for a
+/// missing
+///          field, or the result of a run if it is lost.
+result<std::string>
+event_placeholder(const std::string& data, std::string_view name,
+                  missing_field rule = missing_field::fails);
 
 /// Checks the data that a user sends with an event.
 /// @returns `invalid_argument`

@@ -73,14 +73,21 @@ proto::FlowJob with_changes(proto::FlowJob x,
 /// Values that the texts of a job may refer to.
 class job_maker::values {
 public:
-  values(const job_maker& of, const job_end_reader& read)
+  values(const job_maker& of, const job_end_reader& read,
+         missing_field rule = missing_field::fails)
     : of_(of),
-      read_(read) {
+      read_(read),
+      rule_(rule) {
     // nop
   }
 
   /// @returns `not_found` if *name* has no value.
   result<std::string> operator()(std::string_view name) {
+    auto& errors = of_.run_.parameter_errors();
+    if (auto why = errors.find(std::string{name});
+        why != errors.end() && rule_ == missing_field::fails)
+      return bad_input("the parameter " + in_quotes(name)
+                       + " has no value: " + why->second);
     auto& parameters = of_.run_.parameters();
     if (auto own = parameters.find(std::string{name}); own != parameters.end())
       return own->second;
@@ -92,7 +99,7 @@ public:
     auto what = name.substr(dot);
     auto job = of_.places_.find(name.substr(0, dot));
     if (job == of_.places_.end() || (what != ".state" && what != ".result"))
-      return event_placeholder(of_.run_.event(), name);
+      return event_placeholder(of_.run_.event(), name, rule_);
     auto end = read_(job->second, what == ".result");
     if (what == ".state")
       return std::string{state_name(end.state)};
@@ -110,6 +117,8 @@ private:
   const job_maker& of_;
 
   const job_end_reader& read_;
+
+  missing_field rule_;
 };
 
 // -- job_maker ----------------------------------------------------------------
@@ -150,8 +159,17 @@ result<std::vector<run_graph::rule>> job_maker::rules() const {
 result<std::optional<proto::TaskSpec>>
 job_maker::make(uint32_t place, const job_end_reader& read, size_t& work,
                 const std::vector<proto::SpecChange>& changes) const {
+  values compared{*this, read, missing_field::is_empty};
+  text_filler for_conditions{std::ref(compared), max_bytes_};
+  auto needed = is_needed(job(place), for_conditions);
+  work += for_conditions.spent() + run_.event().size();
+  if (!needed)
+    return needed.error();
+  if (!needed.value())
+    return std::optional<proto::TaskSpec>{};
   values known{*this, read};
-  text_filler with{std::ref(known), max_bytes_, places_.contains("item")};
+  text_filler with{std::ref(known), max_bytes_ - for_conditions.spent(),
+                   places_.contains("item")};
   auto is_run = !job(place).flow().empty();
   auto out = changes.empty() || is_run
                ? make_job(job(place), with)
@@ -161,7 +179,7 @@ job_maker::make(uint32_t place, const job_end_reader& read, size_t& work,
       apply_change(x, *out.value());
   if (out && out.value() && has_files(out.value()->exec()))
     name_sources(read, *out.value()->mutable_exec()->mutable_files());
-  work += with.spent() + run_.event().size();
+  work += with.spent();
   if (out && out.value())
     work += out.value()->ByteSizeLong();
   else if (!out && is_run)
@@ -180,11 +198,6 @@ result<> job_maker::fill_change(proto::SpecChange& x,
 
 result<std::optional<proto::TaskSpec>>
 job_maker::make_job(const proto::FlowJob& x, text_filler& with) const {
-  auto needed = is_needed(x, with);
-  if (!needed)
-    return needed.error();
-  if (!needed.value())
-    return std::optional<proto::TaskSpec>{};
   auto made = x.flow().empty() ? make_task(x, with) : make_run(x, with);
   if (!made)
     return made.error();

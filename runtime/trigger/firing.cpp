@@ -73,14 +73,17 @@ std::string result_of_only_job() {
 
 /// Returns the value of a placeholder in `with`, or `not_found`.
 result<std::string> firing_value(const proto::FlowRun& run,
-                                 std::string_view name) {
+                                 std::string_view name,
+                                 missing_field rule = missing_field::is_empty) {
   auto form = parse_date_form(name);
-  return form ? date_value(run, *form) : event_placeholder(run.event(), name);
+  return form ? date_value(run, *form)
+              : event_placeholder(run.event(), name, rule);
 }
 
 /// Fills values into the parameters. A stored trigger may have a name without a
-/// value, which stays as it is.
-result<> fill_parameters(const proto::FlowRun& run, flow_parameters& xs) {
+/// value, which stays as it is. A missing field of the event is empty, for
+/// conditions, and goes into the `parameter_errors` of *run*, for all else.
+result<> fill_parameters(proto::FlowRun& run, flow_parameters& xs) {
   text_filler with{[&](auto name) { return firing_value(run, name); },
                    max_filled_bytes};
   for (auto& [name, text] : xs) {
@@ -90,6 +93,10 @@ result<> fill_parameters(const proto::FlowRun& run, flow_parameters& xs) {
       if (!filled && filled.error().code != ec::not_found)
         return filled.error();
       out += filled ? filled.value() : part.source;
+      if (filled && filled.value().empty())
+        if (auto value = firing_value(run, part.text, missing_field::fails);
+            !value)
+          run.mutable_parameter_errors()->insert({name, value.error().message});
     }
     text = std::move(out);
   }
@@ -254,6 +261,8 @@ result<proto::TaskSpec> make_firing(const proto::Trigger& x, int64_t seconds,
   if (!out)
     return out;
   out.value().mutable_flow()->set_event(event);
+  *out.value().mutable_flow()->mutable_parameter_errors()
+    = now.parameter_errors();
   make_room_for(x.task(), out.value());
   if (!service_of(x).empty())
     tie_to_node(*out.value().mutable_flow());

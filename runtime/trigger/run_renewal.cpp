@@ -113,7 +113,8 @@ public:
     std::map<std::string, std::string> before{run_.parameters().begin(),
                                               run_.parameters().end()};
     for (auto& [name, value] : before)
-      if (values.contains(name) && values.at(name) != value)
+      if (values.contains(name) && values.at(name) != value
+          && !run_.parameter_errors().contains(name))
         return cannot_renew("the parameter " + in_quotes(name)
                             + " would get another value");
     return out;
@@ -146,7 +147,11 @@ private:
       trigger.mutable_schedule()->set_zone(run_.zone());
       return make_firing(trigger, time().seconds, find, run_.event());
     }
-    return start_flow(flow, given_for(flow), time(), find);
+    auto out = start_flow(flow, given_for(flow), time(), find);
+    if (out)
+      *out.value().mutable_flow()->mutable_parameter_errors()
+        = run_.parameter_errors();
+    return out;
   }
 
   /// Returns the run's parameters that *flow* still has, except for those that
@@ -235,6 +240,7 @@ result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
   out.mutable_flow()->mutable_flow()->Swap(from.mutable_flow());
   out.mutable_flow()->mutable_flows()->Swap(from.mutable_flows());
   out.mutable_flow()->mutable_parameters()->swap(*from.mutable_parameters());
+  *out.mutable_flow()->mutable_parameter_errors() = from.parameter_errors();
   return out;
 }
 

@@ -84,6 +84,18 @@ CAF_TEST(a schedule needs the same format in a flow and in a trigger) {
   }
 }
 
+CAF_TEST(raw values and defaults need their format) {
+  CAF_CHECK_EQUAL(format_of<proto::TaskSpec>(
+                    R"({"split": {"count": 2}, "text": "{{piece:raw}}"})"),
+                  safe_defaults_format);
+  for (auto* change :
+       {R"({"put": [{"jobs": [{"task": {"text": "{{a:raw}}"}}]}]})",
+        R"({"put": [{"trigger": {"when": ["{{event.a:-0}} > 1"]}}]})",
+        R"({"putTriggers": [{"with": {"a": "{{event.a:-}}"}}]})",
+        R"({"putTriggers": [{"task": {"text": "{{event.a:-}}"}}]})"})
+    CAF_CHECK_EQUAL(format_of_change(change), safe_defaults_format);
+}
+
 CAF_TEST(options for a nested flow need the format of scripts) {
   std::string flow = R"({"jobs": [{"options": {}}]})";
   CAF_CHECK_EQUAL(format_of_change(R"({"put": [)" + flow + "]}"),

@@ -299,6 +299,44 @@ std::string find_corruption(const sample_value& value) {
 
 } // namespace
 
+CAF_TEST(a missing field of an event fails each use but a condition) {
+  for (auto* uses : {&uses_in_tasks, &uses_in_flows})
+    for (auto& [to, use] : *uses)
+      for (auto* event : {"", R"({"o": 1})"})
+        for (auto* name : {"{{event.o.v}}", "{{p}}"}) {
+          CAF_MESSAGE(to << ' ' << event << ' ' << name);
+          value_run run;
+          run.event = event;
+          (*run.trigger.mutable_with())["p"] = "a/{{event.o.v}}";
+          auto got = use(run, name);
+          CAF_CHECK(!got && got.error().code == ec::invalid_argument
+                    && got.error().message.ends_with(
+                      "field 'o.v'; if it is optional, write "
+                      "'{{event.o.v:-DEFAULT}}'"));
+        }
+  value_run run;
+  (*run.trigger.mutable_with())["p"] = "{{event.v}}";
+  run.b().add_when("{{event.v}} == '' && {{p}} == '' && {{event.v:-2}} > 1");
+  CAF_CHECK(run.make(run.start(), 1));
+  // The condition has not given the command a value.
+  CAF_CHECK(!uses_in_tasks.at("argument")(run, "{{event.v}}"));
+}
+
+CAF_TEST(a default replaces a field that is missing or null or empty) {
+  auto argument = [](const char* event, const char* name) {
+    value_run run;
+    run.event = event;
+    return uses_in_tasks.at("argument")(run, name).value();
+  };
+  for (auto* event : {"", "{}", R"({"v": null})", R"({"v": ""})"}) {
+    CAF_CHECK(argument(event, "{{event.v:-a: b}}") == "a: b");
+    CAF_CHECK(argument(event, "<{{ event.v :- }}>") == "<>");
+  }
+  CAF_CHECK(argument(R"({"v": 0})", "{{event.v:-a}}") == "0");
+  CAF_CHECK(argument(R"({"v": "null"})", "{{event.v:-a:raw}}") == "null");
+  CAF_CHECK(argument(R"({"v": ""})", "<{{event.v}}>") == "<>");
+}
+
 CAF_TEST(a value arrives unchanged or its job fails) {
   for (auto seed : test::seeds(100)) {
     std::minstd_rand rng{seed};

@@ -36,7 +36,7 @@ def write_triggers(folder):
         command = JOURNAL.format(name=name, data=data, folder=folder).strip()
         return f'[trigger."trial/{name}"]\n{keys}\ncommand = {json.dumps(command)}\nenv = {{ LD_PRELOAD = "" }}\n'
 
-    texts = [trigger(x, f'on = "{x}"', "{{event.node}}{{event.n}}") for x in EVENTS]
+    texts = [trigger(x, f'on = "{x}"', "{{event.node:-}}{{event.n:-}}") for x in EVENTS]
     texts += [
         trigger("after-order", 'on = "ended:trial/order"', "{{event.state}}"),
         trigger("each", f'every = "{PERIOD}s"\nwhere = "every-node"\nmissed = "all"'),

@@ -180,4 +180,19 @@ CAF_TEST(a job keeps its progress while it does the same work) {
   CAF_CHECK(!has_same_shape(before, now));
 }
 
+CAF_TEST(a parameter without a value gets one only from its trigger) {
+  trigger.set_name("p/t");
+  trigger.set_flow("p/f");
+  (*trigger.mutable_with())["size"] = "{{event.size}}";
+  run = make_firing(trigger, 0, finder(), "{}").value();
+  run.mutable_flow()->set_trigger("p/t");
+  CAF_CHECK(renewed().parameter_errors().contains("size"));
+  (*trigger.mutable_with())["size"] = "{{event.size:-3}}";
+  auto fixed = renewed();
+  CAF_CHECK(fixed.parameter_errors().empty()
+            && fixed.parameters().at("size") == "3");
+  trigger.Clear();
+  CAF_CHECK(renewed().parameter_errors().contains("size"));
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
