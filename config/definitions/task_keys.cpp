@@ -107,8 +107,14 @@ void task_reader::read_command(const std::string& key, const toml_value& x) {
   in_.parsed<command_line>(parse_command_line, [&](const command_line& line) {
     for (auto& word : line.words)
       exec.add_argv(word);
-    if (!line.shell_operator.empty())
+    // Arguments on further lines may be just what the user means.
+    if (line.shell_operator == "\n")
       in_.warn(key, x, operator_warning(line.shell_operator));
+    else if (!line.shell_operator.empty())
+      in_.refuse(key, x,
+                 in_quotes(line.shell_operator)
+                   + " needs a shell, but none runs a command; use 'script', "
+                     "or put it in quotes to pass it to the program");
   })(key, x);
 }
 

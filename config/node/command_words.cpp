@@ -107,6 +107,9 @@ private:
   }
 
   std::string_view operator_at_front() const {
+    // As in `numpy>=2`; nobody redirects to a file whose name begins with `=`.
+    if (rest_.starts_with(">=") || rest_.starts_with("<="))
+      return "";
     for (std::string_view x : {"&&", "||", ">>", "$(", "|", ">", "<", "`"})
       if (rest_.starts_with(x))
         return x;
@@ -120,7 +123,8 @@ private:
   }
 
   void note(std::string_view shell_operator) {
-    if (out_.shell_operator.empty())
+    if (out_.shell_operator.empty()
+        || (out_.shell_operator == "\n" && !shell_operator.empty()))
       out_.shell_operator = shell_operator;
   }
 

@@ -13,8 +13,9 @@ namespace coppice {
 
 struct command_line {
   std::vector<std::string> words;
-  /// The first operator without quotes, such as `&&`, or a line feed between
-  /// words. A shell would act on it; here it has no effect. Empty if none.
+  /// The first operator without quotes, such as `&&`, or else a line feed
+  /// between words. A shell would act on it; here it has no effect. Empty if
+  /// none.
   std::string shell_operator;
 };
 

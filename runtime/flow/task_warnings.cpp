@@ -26,41 +26,20 @@ bool is_shell(std::string_view word) {
   return std::ranges::count(shells, word.substr(word.rfind('/') + 1)) > 0;
 }
 
-/// Returns the text that a shell gets with `-c`; empty if there is none.
-std::string_view shell_text_of(const proto::ExecPayload& x) {
-  auto end = x.argv().end();
-  auto is_c = [](auto& word) {
-    return word.starts_with('-') && !word.starts_with("--")
-           && word.find('c') != std::string::npos;
-  };
-  auto option
-    = std::find_if(std::find_if(x.argv().begin(), end, is_shell), end, is_c);
-  auto text = std::find_if(option, end,
-                           [](auto& word) { return !word.starts_with('-'); });
-  return text == end ? std::string_view{} : *text;
-}
-
 /// Returns the name in a placeholder without the shift or format of a date.
 std::string_view bare_name(std::string_view name) {
   auto word = name.substr(0, name.find_first_of(" \t:+"));
   return word == "date" || word == "time" ? word : name;
 }
 
-/// The placeholders whose values Coppice generates, which are safe in a shell,
-/// and the variables that pass them to a script.
+/// The placeholders whose values Coppice generates, and the variables that pass
+/// them to a script.
 constexpr std::array<std::pair<std::string_view, std::string_view>, 5>
-  harmless_values{{{"date", "COPPICE_DATE"},
-                   {"time", "COPPICE_TIME"},
-                   {"run", "COPPICE_RUN"},
-                   {"piece", "COPPICE_PIECE"},
-                   {"pieces", "COPPICE_PIECES"}}};
-
-bool can_hold_any_text(std::string_view name) {
-  auto is_state = name.ends_with(".state") && !name.starts_with("event.");
-  return !is_state && std::ranges::none_of(harmless_values, [&](auto& x) {
-    return x.first == bare_name(name);
-  });
-}
+  generated_values{{{"date", "COPPICE_DATE"},
+                    {"time", "COPPICE_TIME"},
+                    {"run", "COPPICE_RUN"},
+                    {"piece", "COPPICE_PIECE"},
+                    {"pieces", "COPPICE_PIECES"}}};
 
 /// Returns what to write in a script in place of a placeholder.
 std::string advice_for(const text_part& x) {
@@ -69,7 +48,7 @@ std::string advice_for(const text_part& x) {
     variable = "COPPICE_ITEM";
   else if (x.text != "event" && x.text.find_first_of(".-+: ") == x.text.npos)
     variable = x.text;
-  for (auto [name, own] : harmless_values)
+  for (auto [name, own] : generated_values)
     if (x.text == name)
       variable = own;
   if (!variable.empty())
@@ -170,15 +149,6 @@ std::vector<std::string> placeholder_warnings(const proto::ExecPayload& x,
   std::vector<std::string> out;
   auto counts
     = [&](std::string_view name) { return is_known(bare_name(name)); };
-  auto is_risky = [&](std::string_view name) {
-    return counts(name) && can_hold_any_text(name);
-  };
-  if (auto found = find_placeholder(shell_text_of(x), is_risky))
-    out.push_back("command: the shell reads the value of "
-                  + in_quotes(found->source)
-                  + " as code, so quotes, blanks or $ in it change the "
-                    "command; use a script, and "
-                  + advice_for(*found));
   add_word_warnings(x, is_known, out);
   if (auto doubt = doubt_containers(x.argv(), x.script()); !doubt.empty())
     out.push_back((x.script().empty() ? "command: " : "script: ") + doubt);

@@ -162,11 +162,12 @@ open("item" + os.environ["COPPICE_PIECE"], "w").write(os.environ["COPPICE_ITEM"]
 }
 
 CAF_TEST(strict applies nothing that has a warning) {
-  std::ofstream{path("f.toml")} << "flow = 'p/f'\n[jobs.a]\ncommand = 'a > b'";
+  std::ofstream{path("f.toml")}
+    << "flow = 'p/f'\n[jobs.a]\nscript = '{{date}}'";
   CAF_CHECK_EQUAL(run({"apply", "--strict", path("f.toml")}).code, 2);
   CAF_CHECK_EQUAL(run({"flow", "show", "p/f"}).code, 4);
   CAF_CHECK_EQUAL(run({"apply", path("f.toml")}).code, 0);
-  CAF_CHECK(run({"flow", "show", "p/f"}).err.find("'>' is passed")
+  CAF_CHECK(run({"flow", "show", "p/f"}).err.find("are not replaced")
             != std::string::npos);
 }
 

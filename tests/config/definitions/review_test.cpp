@@ -94,6 +94,17 @@ CAF_TEST(a job that can never start is refused) {
       .starts_with("error f:5: trigger.p/t.nodes: cannot be used with"));
 }
 
+CAF_TEST(a command that needs a shell is refused) {
+  for (std::string x : {">", ">>", "<", "|", "||", "&&", "&", ";", "$(", "`"})
+    check_job("command = 'a " + x + " b'",
+              "error f:5: jobs.a.command: '" + x
+                + "' needs a shell, but none runs a command; use 'script'");
+  for (std::string x : {"a>b", "a 2>&1", "a|b", "a; b", "a\n b\n >c"})
+    check_job("command = '''" + x + "'''", "error f:5: jobs.a.command: ");
+  CAF_CHECK(diagnostics_of("[trigger.'p/t']\nevery = '1h'\ncommand = 'a > b'")
+              .starts_with("error f:3: trigger.p/t.command: '>' needs"));
+}
+
 CAF_TEST(their neighbours pass without a word) {
   for (auto* keys :
        {"command = '{{bank-day}}'\nfolder = '{{bank-day}}'",
@@ -102,7 +113,10 @@ CAF_TEST(their neighbours pass without a word) {
         "kind = 'later'\nmax_backoff = '1ms'",
         "request = 'GET /s/a/{{ date }}'",
         "command = 'x {{{{y}} {{.Id}}'\nsplit = 2",
-        "command = 'sh -c \"echo {{date}} {{run}}\"'",
+        "command = 'sh -c \"echo {{date}} {{bank-day}} >a && {{run:raw}}\"'",
+        "command = 'find -exec grep \"a|b\" {} \\;'",
+        "command = 'pip install numpy>=2 http://a/?b=1&c=2'",
+        "command = 'x {{event.a:-b > c}} {{ event.d :- }}'",
         "command = ['sh', '-c', 'echo $1', '-', '{{bank-day}}']",
         "script = 'docker ps --format {{.Id}} {{other}}'",
         "flow = 'p/g'\ntimeout = '1h'\npool = 'db:1'"})
@@ -110,10 +124,8 @@ CAF_TEST(their neighbours pass without a word) {
 }
 
 CAF_TEST(probable mistakes get a warning with their line) {
-  check_job("command = 'rm a && du b'",
-            "f:5: jobs.a.command: '&&' is passed to the program");
-  check_job("command = \"bash -ec 'touch {{bank-day}}'\"",
-            "f:5: jobs.a.command: the shell reads the value of '{{bank-day}}'");
+  check_job("command = '''rm a\ndu b'''",
+            "f:5: jobs.a.command: its lines are one command");
   check_job("script = 'echo {{date}}'",
             "f:5: jobs.a.script: placeholders are not replaced in a script, so "
             "'{{date}}' stays as it is; write \"$COPPICE_DATE\"");
@@ -192,8 +204,8 @@ CAF_TEST(a script that needs an item fails without one) {
 }
 
 CAF_TEST(a stored flow starts whatever apply would say about it) {
-  auto flow
-    = flow_in(flow_header + "command = 'a && b'\nwhen = 'stage != prod'");
+  auto flow = flow_in(flow_header
+                      + "command = ['a', '&&', 'b']\nwhen = 'stage != prod'");
   auto nothing = [](auto&) { return nullptr; };
   CAF_CHECK(
     first_job(start_flow(flow, {}, {}, nothing).value()).exec().argv_size()
