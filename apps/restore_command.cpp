@@ -250,8 +250,7 @@ void report_paused(const std::vector<task_id>& ids) {
 }
 
 void report(const node_config& config, const restore_counts& counts) {
-  std::printf("%s restored to %s: %llu not ended, of which %llu were running "
-              "and will start again\n",
+  std::printf("%s restored to %s: %llu not ended, of which %llu were running\n",
               count(counts.tasks, "task").c_str(),
               printable(config.data.dir.string()).c_str(),
               static_cast<unsigned long long>(counts.unfinished),
