@@ -179,8 +179,8 @@ constexpr option_field fields[] = {
   // Resources.
   {"",                "exec.resources",               same_result},
   {"cpus",            "exec.resources.cpus",          same_result,  next_attempt, commands},
-  {"ram",             "exec.resources.ram_bytes",     same_result,  next_attempt, commands, basis},
-  {"ram_max",         "exec.resources.ram_max_bytes", same_result,  next_attempt, commands, basis, {"ram"}},
+  {"ram",             "exec.resources.ram_bytes",     same_result,  next_attempt, commands},
+  {"ram_max",         "exec.resources.ram_max_bytes", same_result,  next_attempt, commands, plain, {"ram"}},
   {"gpus",            "exec.resources.gpus",          same_result,  next_attempt, commands},
   {"nodes",           "exec.nodes",                   same_result,  next_attempt, commands, plain, {}, check_gang},
   {"",                "exec.ends_with_first_rank",    other_result},

@@ -40,6 +40,7 @@ const std::pair<std::string, uint32_t> tasks[] = {
   {R"({"exec": {"resources": {"gpus": 1}}})", resources_format},
   {R"({"exec": {"files": {"outputs": ["a"]}}})", files_format},
   {R"({"keep": "60s"})", changes_format},
+  {R"({"retry": {"onceByDefault": true}})", safe_defaults_format},
   {R"({"node": "a", "delay": "1s", "exec": {"secrets": ["key"]}})",
    trust_format},
 };
