@@ -27,6 +27,8 @@ constexpr auto refusal_pause = std::chrono::milliseconds{200};
 
 constexpr auto clock_interval = std::chrono::seconds{1};
 
+constexpr auto other_shard_timeout = std::chrono::seconds{10};
+
 run_news runs_in(const proto::FinishCommand& ends) {
   run_news out;
   for (auto& x : ends.items())
@@ -102,6 +104,9 @@ void flow_scheduler_state::on_review() {
   propose(std::move(plan.queued));
   cancel(std::move(plan.replaced), proto::OVERLAPPED);
   cancel(std::move(plan.late), proto::TOO_LATE);
+  cancel_elsewhere(plan.replaced_elsewhere);
+  for (auto& query : plan.queries)
+    ask(std::move(query));
   // Runs that became late without a leader must end before nodes get them.
   if (!plan.more && !std::exchange(clocks_checked, true))
     check_clocks();
@@ -256,6 +261,35 @@ void flow_scheduler_state::propose(proto::QueueCommand waits) {
 void flow_scheduler_state::cancel(std::vector<task_id> ids, proto::Reason why) {
   if (!ids.empty())
     self->send(tracker, overdue_tasks{std::move(ids), why});
+}
+
+void flow_scheduler_state::cancel_elsewhere(const std::vector<task_id>& ids) {
+  if (ids.empty())
+    return;
+  proto::Request request;
+  for (const auto& id : ids)
+    request.mutable_cancel()->add_ids(to_string(id));
+  // If this is refused, the planner repeats it after the next tick.
+  self->request(front, other_shard_timeout, std::move(request))
+    .then([](const proto::Reply&) {}, [](const caf::error&) {});
+}
+
+void flow_scheduler_state::ask(foreign_runs::query x) {
+  auto on_reply = [this, product = x.product](const proto::Reply& reply) {
+    auto read = store->read([&](const table_view& view, uint64_t) {
+      planner.query_answered(view, product, reply);
+    });
+    if (!read)
+      log::error("{} cannot count the runs of other shards: {}", group,
+                 to_string(read.error()));
+    schedule_review();
+  };
+  if (!front)
+    return on_reply({});
+  self->request(front, other_shard_timeout, std::move(x.request))
+    .then(on_reply, [on_reply](const caf::error& why) {
+      on_reply(refusal(to_error(lost_read(why))));
+    });
 }
 
 void flow_scheduler_state::ends_settled(batch_size size, run_news refused) {

@@ -81,6 +81,12 @@ struct flow_scheduler_state {
   /// Asks the TASK_TRACKER to cancel tasks.
   void cancel(std::vector<task_id> ids, proto::Reason why);
 
+  /// Asks the shards of runs to cancel them.
+  void cancel_elsewhere(const std::vector<task_id>& ids);
+
+  /// Asks the other shards of a product for their runs.
+  void ask(foreign_runs::query x);
+
   /// Handles the reply to proposed ends.
   /// @param refused Runs to review after a pause.
   void ends_settled(batch_size size, run_news refused);

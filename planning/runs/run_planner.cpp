@@ -115,6 +115,7 @@ run_plan run_planner::next(const table_view& view) {
         step_aside(*id, run);
     }
   }
+  out.queries = foreign_.take_queries(view);
   out.turns = turns_.take(out.turns_size);
   for (auto& x : ends_.take(out.ends_size)) {
     if (!x.item.again())
@@ -193,7 +194,7 @@ std::vector<task_id> run_planner::overdue(const table_view& view,
 bool run_planner::has_more() const {
   return turns_.has_batch() || ends_.has_batch()
          || (!waiting_.empty() && !turns_.is_full())
-         || (!postponed_.empty() && !ends_.is_full());
+         || (!postponed_.empty() && !ends_.is_full()) || foreign_.has_query();
 }
 
 bool run_planner::has_room() const {
@@ -302,7 +303,7 @@ void run_planner::plan(const table_view& view, const task_id& id,
     check_within(view, id, run, get_time(view));
   if (view.failure())
     return;
-  if (!take_places(id, run))
+  if (!take_places(view, id, run))
     return plan_wait(view, id, run, out);
   if (run.start == start_deadline_state::late && records_waits_)
     return out.late.push_back(id);

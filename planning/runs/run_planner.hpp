@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "planning/runs/foreign_runs.hpp"
 #include "planning/runs/job_makers.hpp"
 #include "planning/runs/run_proposals.hpp"
 #include "proto/api.pb.h"
@@ -50,6 +51,10 @@ struct run_plan {
   std::vector<proto::RunEnd> ended;
   /// Runs to cancel because a later run of the same trigger replaces them.
   std::vector<task_id> replaced;
+  /// The same for runs in other shards.
+  std::vector<task_id> replaced_elsewhere;
+  /// Queries for the runs that other shards have.
+  std::vector<foreign_runs::query> queries;
   /// Runs that have not started within the time that their trigger allows.
   std::vector<task_id> late;
   /// Runs that wait for other runs, and are not marked as queued in the tables
@@ -98,6 +103,10 @@ public:
   void ends_answered(const batch_size& size) {
     ends_.answered(size);
   }
+
+  /// Processes the reply to one of `run_plan::queries`.
+  void query_answered(const table_view& view, uint32_t product,
+                      const proto::Reply& reply);
 
   /// Returns up to one batch of timed-out tasks: runs, and waiting jobs with
   /// `run_if` ALWAYS. Also finds runs that missed their start deadline, and
@@ -150,6 +159,10 @@ private:
     bool is_dropped = false;
     /// The run, or something that it is part of, is paused.
     bool is_held = false;
+    /// The run is for an event.
+    bool has_event = false;
+    /// The other shards have just answered a query for this run.
+    bool is_informed = false;
     /// The run is in `waiting_`.
     bool is_waiting = false;
   };
@@ -214,7 +227,11 @@ private:
   /// Takes the places under concurrency limits for which the run is next in
   /// line, or releases those that it cannot use.
   /// @returns Whether the run has all places that it needs.
-  bool take_places(const task_id& id, live_run& run);
+  bool take_places(const table_view& view, const task_id& id, live_run& run);
+
+  /// Prepares a run of a product that has moved for taking its places.
+  /// @returns Whether the runs of the other shards are known.
+  bool count_foreign_runs(const task_id& id, live_run& run, bool is_informed);
 
   /// Lets other runs overtake this one in the queues for its places.
   void step_aside(const task_id& id, const live_run& run);
@@ -223,8 +240,8 @@ private:
   /// runs that wait behind it.
   void leave_places(const task_id& id, live_run& run);
 
-  /// Wakes the next run in line for each concurrency limit of *run*.
-  void wake_next(const live_run& run);
+  /// Wakes the next run in line for each of these concurrency limits.
+  void wake_next(const std::vector<run_places::limit>& limits);
 
   /// Decides what to do with a run that a concurrency limit holds back.
   void plan_wait(const table_view& view, const task_id& id, live_run& run,
@@ -262,6 +279,8 @@ private:
   std::set<task_id> unread_;
 
   run_places places_;
+
+  foreign_runs foreign_;
 
   job_makers makers_;
 

@@ -3,7 +3,19 @@
 
 #include "runtime/flow/run_places.hpp"
 
+#include <utility>
+
 namespace coppice {
+
+std::vector<run_places::limit> run_places::limits_of(const std::string& trigger,
+                                                     limit flow) {
+  std::vector<limit> out;
+  if (!trigger.empty())
+    out.push_back({"@" + trigger, 1});
+  if (flow.most > 0)
+    out.push_back(std::move(flow));
+  return out;
+}
 
 void run_places::enqueue_run(const limit& x, const task_id& run) {
   auto& own = lines_[x.of];

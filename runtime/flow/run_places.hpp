@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 namespace coppice {
 
@@ -26,6 +27,12 @@ public:
     /// Maximum number of active runs.
     size_t most = 0;
   };
+
+  /// Returns the limits that apply to a run, in the order in which it takes its
+  /// places.
+  /// @param trigger Empty if no trigger keeps the run from overlapping others.
+  /// @param flow The limit of its flow; none if *most* is 0.
+  static std::vector<limit> limits_of(const std::string& trigger, limit flow);
 
   // -- modifiers --------------------------------------------------------------
 

@@ -171,6 +171,7 @@ private:
     if (!x.of().empty())
       out_.tasks = {x.of()};
     refuse_if(x.pooled_before() != 0, "list pools");
+    refuse_if(x.limited_beside() != 0, "list the runs under limits");
     if (x.flow().empty() && x.trigger().empty() && !x.has_keys()
         && (x.text().empty() || !x.of().empty()))
       return;

@@ -271,6 +271,7 @@ proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
       out.set_newest_first(false); // An earlier version sent it.
     for (auto& task : *page.mutable_tasks())
       tasks.emplace_back(place(date_of(task, page.by_end()), task.id()), &task);
+    out.mutable_limited_runs()->MergeFrom(page.limited_runs());
     if (page.next().empty())
       continue;
     auto next = place(page.next_ms(), page.next());

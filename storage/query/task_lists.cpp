@@ -8,6 +8,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/newest_walk.hpp"
@@ -30,6 +31,9 @@ constexpr size_t max_rows = 5'000;
 
 /// The same for keys, which are much cheaper.
 constexpr size_t max_failed_keys = 200'000;
+
+/// Maximum number of queued runs that a shard reads for another one.
+constexpr size_t max_queued_runs = 1'000;
 
 /// Total size of specs and dependencies at which a page is full.
 constexpr size_t max_bytes = size_t{1} << 20;
@@ -191,6 +195,39 @@ void list_pooled(const table_view& view, uint32_t product, uint32_t binding,
     out.add_tasks()->set_id(to_string(id));
 }
 
+/// Lists the runs that hold a place under a limit on concurrent runs, and the
+/// first ones that wait for a place.
+/// @param binding Its runs are left out.
+void list_limited(const table_view& view, uint32_t product, uint32_t binding,
+                  proto::ListReply& out) {
+  size_t queued = 0;
+  for (auto& id : get_listed(view, task_list::runs, {product, 0, 0},
+                             {product, UINT32_MAX, UINT64_MAX}, SIZE_MAX)) {
+    auto row = id.binding == binding ? std::nullopt : get_task(view, id);
+    if (!row || row->in_run())
+      continue;
+    auto is_queued = row->job().queued_ms() != 0;
+    if (is_queued
+        && (row->paused() || row->cancel_requested()
+            || ++queued > max_queued_runs))
+      continue;
+    proto::TaskSpec spec;
+    if (!parse_message(spec, get_spec(view, id).value_or("")))
+      continue;
+    const auto& run = spec.flow();
+    proto::LimitedRun x;
+    x.set_id(to_string(id));
+    x.set_flow(run.flow().name());
+    x.set_runs(run.flow().runs());
+    if (run.overlap() != proto::OVERLAP_ALLOW)
+      x.set_trigger(run.trigger());
+    x.set_queued(is_queued);
+    x.set_cancel_requested(row->cancel_requested());
+    if (x.runs() > 0 || !x.trigger().empty())
+      *out.add_limited_runs() = std::move(x);
+  }
+}
+
 /// Lists the pieces of a distributed job.
 void list_pieces(const table_view& view, const id_range& pieces,
                  const task_id& after, page_filler& page,
@@ -322,6 +359,8 @@ void list_tasks(const table_view& view, const proto::ListRequest& what,
   page_filler page{view, what, amend, out};
   if (what.pooled_before() > 0)
     return list_pooled(view, *product, what.pooled_before(), out);
+  if (what.limited_beside() > 0)
+    return list_limited(view, *product, what.limited_beside(), out);
   if (auto whole = parse_task_id(what.of()))
     return list_parts(view, whole.value(), after, page, out);
   const task_source tasks{view, filter_for(view, what)};

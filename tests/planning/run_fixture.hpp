@@ -79,18 +79,19 @@ struct run_fixture {
 
   proto::TaskRef submit(const proto::TaskSpec& spec) {
     proto::Command command;
-    *command.mutable_submit()->add_items() = item_of(spec);
+    *command.mutable_submit()->add_items() = item_of(spec, binding);
     auto id = run(command).submit().items(0).id();
     settle();
     return id;
   }
 
-  static proto::SubmitCommand::Item item_of(const proto::TaskSpec& spec) {
+  static proto::SubmitCommand::Item item_of(const proto::TaskSpec& spec,
+                                            uint32_t binding = 1) {
     proto::SubmitCommand::Item x;
     x.set_product("p");
     x.set_product_number(1);
-    x.set_binding(1);
-    x.set_newest_binding(1);
+    x.set_binding(binding);
+    x.set_newest_binding(binding);
     x.set_spec(spec.SerializeAsString());
     describe_spec(spec, x);
     return x;
@@ -143,12 +144,13 @@ struct run_fixture {
   }
 
   bool carry_out(const run_plan& plan) {
+    on_plan(plan);
     proto::Command turns;
     for (auto& x : plan.turns) {
       proto::TaskSpec spec;
       demand(spec.ParseFromString(x.spec), "a spec can be read");
       auto& item = *turns.mutable_submit()->add_items();
-      item = item_of(spec);
+      item = item_of(spec, binding);
       item.set_spec(x.spec);
       *item.mutable_turn() = x.turn;
     }
@@ -317,6 +319,12 @@ struct run_fixture {
   }
 
   machine aut;
+
+  /// The binding by which the product came to this shard.
+  uint32_t binding = 1;
+
+  /// Sees each plan before it is carried out.
+  std::function<void(const run_plan&)> on_plan = [](auto&) {};
 
   /// A change takes effect with the next leader.
   run_limits limits;

@@ -119,6 +119,22 @@ CAF_TEST(a crontab becomes triggers that start what it started) {
 
 CAF_TEST_FIXTURE_SCOPE_END()
 
+CAF_TEST(a flow has its limit on runs also while its product moves) {
+  one_node x{{{"cluster.shards", "2"}}};
+  x.apply("flow = 'p/f'\nruns = 1\n[jobs.a]\nscript = 'until test -e "
+          + x.path("go") + "; do sleep 0.1; done'\n");
+  CAF_CHECK_EQUAL(x.run({"product", "bind", "p", "0"}).code, 0);
+  x.id_of({"flow", "start", "p/f"});
+  CAF_CHECK_EQUAL(x.run({"product", "bind", "p", "1"}).code, 0);
+  auto second = x.id_of({"flow", "start", "p/f"});
+  CAF_CHECK(eventually([&] {
+    return x.run({"task", "--json", second}).out.find(R"("queued":true)")
+           != std::string::npos;
+  }));
+  std::ofstream{x.path("go")}.flush();
+  CAF_CHECK_EQUAL(x.run({"watch", second}).code, 0);
+}
+
 CAF_TEST(an expression is explained without a cluster) {
   auto said
     = run_coppice({"trigger", "next", "--json", "--zone", "Europe/Berlin",
