@@ -79,7 +79,7 @@ result<std::vector<std::string>> check_owners(const table_view& view,
   auto is_member = x.role() == proto::MEMBER;
   auto names = replaced_names(change);
   if (is_member)
-    for (auto* more : {&change.pause(), &change.resume()})
+    for (auto* more : {&change.pause(), &change.resume(), &change.discard()})
       names.insert(more->begin(), more->end());
   std::vector<std::string> out;
   for (auto& name : names)
@@ -107,9 +107,12 @@ proto::FlowsReply find_origins(const table_view& view,
                          x.flows().sources().end());
   proto::FlowsReply out;
   for_each_definition_behind(view, "", [&](auto& row) {
-    if (row.owner() != caller
-        || (!files.contains(row.file())
-            && !sources.contains(row.trigger().source())))
+    // One file may hold the import of one crontab after another.
+    const auto& source = row.trigger().source();
+    auto is_asked = source.empty() || sources.empty()
+                      ? files.contains(row.file())
+                      : sources.contains(source);
+    if (row.owner() != caller || !is_asked)
       return true;
     auto& y = *out.add_origins();
     y.set_kind(row.has_trigger()    ? proto::DefinitionOrigin::TRIGGER

@@ -71,7 +71,8 @@ public:
     for (auto& name : change_.remove_triggers())
       if (!get_definition(view_, definition_kind::trigger, name))
         check_owner(name);
-    for (auto* names : {&change_.pause(), &change_.resume()})
+    for (auto* names :
+         {&change_.pause(), &change_.resume(), &change_.discard()})
       for (auto& name : *names)
         if (!get_trigger(view_, name))
           take(no_such_definition(view_, name, true), "");
@@ -138,7 +139,8 @@ private:
     auto where = x.name() + ": ";
     auto flow = get_definition(view_, definition_kind::flow, x.name());
     auto* changed = flows_.find(x.name());
-    if (changed ? changed->has_trigger() : flow && flow->flow().has_trigger())
+    if ((changed ? changed->has_trigger() : flow && flow->flow().has_trigger())
+        && !contains(change_.remove(), x.name()))
       refuse(ec::conflict,
              "the flow " + in_quotes(x.name())
                + " has its own trigger; change it in the flow's definition");
@@ -249,20 +251,31 @@ private:
       take(no_such_definition(view_, name, true), "");
   }
 
-  /// Refuses to remove anything that a trigger needs.
+  void check_flow_stays(const proto::Trigger& x) {
+    if (contains(change_.remove(), x.flow()))
+      refuse(ec::conflict, "the trigger " + in_quotes(x.name())
+                             + " starts the flow " + in_quotes(x.flow()));
+  }
+
+  /// Refuses to remove anything that a trigger needs after the change.
   void check_removals() {
-    auto check = [this](const proto::DefinitionRow& row) {
+    for (const auto& x : change_.put_triggers())
+      check_flow_stays(x);
+    std::set<std::string> new_flows;
+    for (const auto& x : change_.put())
+      new_flows.insert(x.name());
+    auto check = [&](const proto::DefinitionRow& row) {
       if (!row.has_trigger() && !row.flow().has_trigger())
         return true;
       auto x = trigger_in(row);
       auto goes = contains(row.has_trigger() ? change_.remove_triggers()
                                              : change_.remove(),
                            x.name());
-      if (goes)
+      if (goes
+          || (row.has_trigger() ? triggers_.contains(x.name())
+                                : new_flows.contains(x.name())))
         return true;
-      if (contains(change_.remove(), x.flow()))
-        refuse(ec::conflict, "the trigger " + in_quotes(x.name())
-                               + " starts the flow " + in_quotes(x.flow()));
+      check_flow_stays(x);
       for (auto& name : x.schedule().except())
         if (auto used = find_calendar(view_, x, name);
             used && is_removed(*used))
@@ -323,6 +336,18 @@ void flow_collector::add_below(const proto::Flow& x) {
 const proto::Flow* flow_collector::find(const std::string& name) const {
   auto found = flows_.find(name);
   return found == flows_.end() ? nullptr : &found->second;
+}
+
+std::set<std::string> changed_triggers(const proto::DefinitionCommand& x) {
+  std::set<std::string> out;
+  for (const auto& flow : x.put())
+    out.insert(flow.name());
+  for (const auto& trigger : x.put_triggers())
+    out.insert(trigger.name());
+  for (const auto* names : {&x.remove(), &x.remove_triggers(), &x.pause(),
+                            &x.resume(), &x.discard()})
+    out.insert(names->begin(), names->end());
+  return out;
 }
 
 result<> check_change(const table_view& view, const proto::DefinitionCommand& x,

@@ -10,6 +10,7 @@
 
 #include <cstddef>
 #include <map>
+#include <set>
 #include <string>
 
 namespace coppice {
@@ -45,6 +46,9 @@ private:
 
   std::map<std::string, proto::Flow> flows_;
 };
+
+/// Returns the names of the triggers that a command may change.
+std::set<std::string> changed_triggers(const proto::DefinitionCommand& x);
 
 /// Checks a change that a user asks for.
 /// @returns `invalid_argument`, `not_found` or `conflict`, with a message that

@@ -98,6 +98,8 @@ struct format_row {
 
 // clang-format off
 constexpr format_row format_rows[] = {
+  {.need = {safe_defaults_format, "--discard"},
+   .in_change = [](auto& x) { return x.discard_size() > 0; }},
   {.need = {safe_defaults_format, "{{NAME:raw}} and {{event.NAME:-DEFAULT}}"},
    .in_task = [](auto& x) { return x.has_split() && has_raw_or_default(x); },
    .in_change = uses_raw_or_default},

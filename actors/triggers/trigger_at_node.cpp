@@ -35,12 +35,18 @@ caf::result<proto::Reply>
 trigger_scheduler_state::on_mirror(const proto::FollowReply& x) {
   proto::Command command;
   auto& copy = *command.mutable_definition();
-  auto read = store->read([&](const table_view& view, uint64_t) {
+  auto may_change = store->read([&](const table_view& view, uint64_t) {
     copy = mirror_command(view, x);
     add_schedule_edits(view, planner, options.clock(), copy, x);
+    // A node that was away starts nothing until it has the changes.
+    return !options.place().is_ready
+           || has_handled(view, event_handover{view, copy});
   });
-  if (!read)
-    return refusal(read.error());
+  if (!may_change)
+    return refusal(may_change.error());
+  if (!may_change.value())
+    return refusal(ec::not_leader,
+                   "earlier events have yet to start; try again");
   auto answer = [this] {
     proto::Reply reply;
     auto& out = *reply.mutable_mirror();

@@ -67,7 +67,7 @@ trigger_scheduler_state::on_emit(const proto::Request& asked) {
     if (!note.key().empty())
       note.set_key(member.value().name() + ": " + note.key());
   }
-  if (auto room = check_backlogs(x.name()); !room && !find_key(note.key()))
+  if (auto room = check_backlogs(note); !room && !find_key(note.key()))
     return refusal(room.error());
   auto promise = self->make_response_promise<proto::Reply>();
   emit(std::move(note), [this, promise, event = x.name()](auto& said) mutable {
@@ -125,6 +125,8 @@ void trigger_scheduler_state::tell_ends(const proto::EndedRequest& x,
 }
 
 void trigger_scheduler_state::emit(proto::NoteCommand x, reply_handler f) {
+  if (handover && handover->delays(x.name()))
+    return delayed_events.push_back({std::move(x), std::move(f)});
   proto::Reply reply;
   if (auto known = find_key(x.key())) {
     reply.mutable_emit()->set_number(*known);
@@ -176,7 +178,14 @@ trigger_scheduler_state::find_key(const std::string& key) const {
 }
 
 result<>
-trigger_scheduler_state::check_backlogs(const std::string& event) const {
+trigger_scheduler_state::check_backlogs(const proto::NoteCommand& x) const {
+  proto::Event event;
+  event.set_kind(proto::Event::NOTE);
+  event.set_name(x.name());
+  event.set_data(x.data());
+  event.set_by(x.by());
+  event.set_is_by_admin(x.is_by_admin());
+  *event.mutable_products() = x.products();
   auto full = store->read([&](const table_view& view, uint64_t) {
     auto has_room = get_count(view, definition_count::backlog_bytes)
                     < options.max_backlog_bytes;

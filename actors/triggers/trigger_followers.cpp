@@ -37,6 +37,10 @@ trigger_scheduler_state::on_follow(const proto::FollowRequest& x) {
     done.mutable_follow();
     return done;
   }
+  if (x.seen_event() == 0)
+    positions.erase(x.node()); // It begins with the next event.
+  else
+    positions.set(x.node(), x.seen_event(), self->clock().now());
   auto wait = std::clamp<int64_t>(x.wait_ms(), 0, longest_wait_ms);
   followers.push_back({x, self->make_response_promise<proto::Reply>(),
                        self->clock().now() + std::chrono::milliseconds{wait}});

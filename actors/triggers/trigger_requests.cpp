@@ -6,25 +6,21 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "planning/calendar_scope.hpp"
-#include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
-#include "planning/format_needs.hpp"
 #include "planning/run_owners.hpp"
 #include "planning/triggers/node_firings.hpp"
-#include "planning/triggers/schedule_edits.hpp"
 #include "planning/triggers/unstarted_firings.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/share/owner.hpp"
-#include "runtime/spec/retry_default.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/last_run_concern.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
+#include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/last_run_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -89,6 +85,7 @@ void add_outlook(const table_view& view, const trigger_troubles& troubles,
     if (last->state() != proto::TASK_STATE_UNSPECIFIED)
       *x.mutable_last() = std::move(*last);
   }
+  x.set_backlog(get_backlog_size(view, trigger.name()));
   if (x.definition().paused())
     return;
   x.set_trouble(troubles.describe(trigger.name(), now));
@@ -153,6 +150,30 @@ void add_failed_triggers(const table_view& view, const std::string& product,
   add(std::move(rest));
 }
 
+/// Names the paused triggers that have a backlog.
+/// @param product Only those of this product; empty: all.
+void add_paused_backlogs(const table_view& view, const std::string& product,
+                         proto::TriggersReply& out) {
+  size_t count = 0;
+  for (const auto& name : get_backlogged(view)) {
+    auto row = product.empty() || product_of_flow(name) == product
+                 ? get_trigger(view, name)
+                 : std::nullopt;
+    if (!row || !row->paused())
+      continue;
+    if (++count > most_failed_triggers)
+      return;
+    auto size = get_backlog_size(view, name);
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::NOTICE);
+    x.set_text("trigger " + name + " is paused, with " + std::to_string(size)
+               + (size == 1 ? " event" : " events") + " in its backlog");
+    x.set_hint("coppice trigger resume " + name);
+    x.set_about("/v1/triggers");
+    x.set_product(product);
+  }
+}
+
 /// Adds what is wrong with the triggers that the author of *asked* may see.
 void add_trigger_concerns(const table_view& view, const proto::Request& asked,
                           const trigger_troubles& troubles, int64_t now,
@@ -165,6 +186,7 @@ void add_trigger_concerns(const table_view& view, const proto::Request& asked,
   for (auto& product : caller.products()) {
     troubles.add_concerns(now, out, product);
     add_failed_triggers(view, product, now, out);
+    add_paused_backlogs(view, product, out);
   }
 }
 
@@ -172,12 +194,8 @@ void add_trigger_concerns(const table_view& view, const proto::Request& asked,
 
 caf::result<proto::Reply>
 trigger_scheduler_state::on_request(const proto::Request& x) {
-  if (x.has_change_flows()) {
-    auto promise = self->make_response_promise<proto::Reply>();
-    changes.emplace_back(x, promise);
-    begin_next_change();
-    return promise;
-  }
+  if (x.has_change_flows())
+    return change(x);
   if (x.has_triggers()) {
     if (planner.is_loaded())
       return list(x);
@@ -200,100 +218,7 @@ trigger_scheduler_state::on_request(const proto::Request& x) {
                  "the trigger scheduler does not know this request");
 }
 
-// -- definitions --------------------------------------------------------------
-
-void trigger_scheduler_state::begin_next_change() {
-  while (!changing_at && !changes.empty()) {
-    auto [asked, promise] = std::move(changes.front());
-    changes.pop_front();
-    change(std::move(asked), std::move(promise));
-  }
-}
-
-void trigger_scheduler_state::change(
-  proto::Request asked, caf::typed_response_promise<proto::Reply> promise) {
-  auto time_ms = options.clock();
-  auto& request = asked.change_flows();
-  if (expect_format(*store, safe_defaults_format))
-    record_retry_default(*asked.mutable_change_flows()->mutable_change());
-  auto& x = request.change();
-  auto okay = expect_format(*store, format_needed_by(x).format);
-  proto::Reply done;
-  auto& warnings = *done.mutable_change_flows()->mutable_warnings();
-  result<std::vector<std::string>> replaced = std::vector<std::string>{};
-  if (okay) {
-    auto read = store->read([&](const table_view& view, uint64_t) {
-      okay = scope_calendars(view, asked);
-      replaced = okay ? check_owners(view, asked) : okay.error();
-      okay = replaced ? check_change(view, x, options.max_payload_bytes)
-                      : replaced.error();
-      for (auto& text : circles_after(view, x).warnings())
-        warnings.Add(std::move(text));
-      if (okay)
-        add_schedule_edits(view, planner, time_ms,
-                           *asked.mutable_change_flows()->mutable_change());
-    });
-    if (!read)
-      okay = read.error();
-  }
-  if (okay && request.strict() && !warnings.empty())
-    okay = error{ec::invalid_argument, warnings.Get(0)};
-  if (!okay) {
-    promise.deliver(refusal(okay.error()));
-    return;
-  }
-  // These do not count for --strict, which scripts of several people may use.
-  warnings.Add(replaced.value().begin(), replaced.value().end());
-  proto::Command command;
-  command.set_by(owner_named_by(asked.by()));
-  *command.mutable_definition() = x;
-  command.mutable_definition()->clear_cluster_since_events();
-  changing_at = time_ms / 1'000;
-  self->request(replicator, caf::infinite, std::move(command))
-    .then(
-      [this, promise, x, done](const proto::Outcome& outcome) mutable {
-        changing_at.reset();
-        auto& why = outcome.has_error() ? outcome.error()
-                                        : outcome.definition().error();
-        proto::Reply reply;
-        if (why.code() == 0) {
-          news.add(outcome.definition().version(), changed_keys(x));
-          on_changed(x);
-          reply = std::move(done);
-        } else {
-          reply = refusal(to_error(why));
-        }
-        promise.deliver(std::move(reply));
-        begin_next_change();
-      },
-      [this, promise](const caf::error& why) mutable {
-        changing_at.reset();
-        promise.deliver(refusal(to_error(unknown_outcome(why))));
-        begin_next_change();
-      });
-}
-
-void trigger_scheduler_state::on_changed(const proto::DefinitionCommand& x) {
-  std::vector<std::string> names;
-  for (auto& flow : x.put()) {
-    names.push_back(flow.name());
-    planner.troubles().flow_changed(flow.name());
-  }
-  for (auto& trigger : x.put_triggers())
-    names.push_back(trigger.name());
-  for (auto* list :
-       {&x.remove(), &x.remove_triggers(), &x.pause(), &x.resume()})
-    names.insert(names.end(), list->begin(), list->end());
-  auto read = store->read([&](const table_view& view, uint64_t) {
-    for (auto& trigger : names) {
-      planner.changed(view, trigger, now());
-      complaints.erase(trigger);
-    }
-  });
-  if (!read || x.put_calendars_size() + x.remove_calendars_size() > 0)
-    planner.restart();
-  on_review(); // Nodes may be waiting for it.
-}
+// -- lists --------------------------------------------------------------------
 
 proto::Reply trigger_scheduler_state::list(const proto::Request& asked) const {
   auto& x = asked.triggers();

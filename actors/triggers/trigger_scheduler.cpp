@@ -9,6 +9,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -25,6 +26,9 @@ constexpr size_t longest_complaint = 1'000;
 
 /// Without triggers, events are recorded as handled in steps of this many.
 constexpr uint64_t idle_event_step = 100;
+
+/// Number of events that a node may be behind before they are kept for it.
+constexpr uint64_t max_node_lag = 5'000;
 
 } // namespace
 
@@ -45,10 +49,12 @@ void trigger_scheduler_state::init(trigger_scheduler_options xs,
 
 void trigger_scheduler_state::on_tick() {
   schedule_tick(self, options.tick);
+  has_news |= has_lagging_node;
   on_review();
 }
 
 void trigger_scheduler_state::on_review() {
+  advance_changes();
   if (busy)
     return;
   auto time = now();
@@ -95,6 +101,10 @@ void trigger_scheduler_state::load() {
     if (std::exchange(has_begun, true))
       return;
     news.begin(get_count(view, definition_count::version));
+    // These nodes may have yet to notice the change of leader.
+    for (auto& x : workers_in(get_list_rows(view), get_time(view).date_ms))
+      if (x.healthy && !options.place)
+        positions.set(x.node, 0, since);
     for_each_event(view, 0, [this](auto& x) {
       keys.add(x.key(), x.number());
       return true;
@@ -121,13 +131,22 @@ void trigger_scheduler_state::on_exit() {
               "this manager no longer leads the cluster group; try again");
   for (auto& [what, answer] : std::exchange(lists, {}))
     answer.deliver(deposed);
-  for (auto& [what, answer] : std::exchange(changes, {}))
-    answer.deliver(deposed);
+  if (changing_at)
+    changes.front().answer.deliver(
+      refusal(ec::deadline_exceeded,
+              "whether this took effect is unknown: the leader has changed"));
+  for (auto& x : std::exchange(changes, {}))
+    if (x.answer.pending())
+      x.answer.deliver(deposed);
+  for (auto& [event, f] : std::exchange(delayed_events, {}))
+    f(deposed);
+  changing_at.reset();
+  handover.reset();
 }
 
 void trigger_scheduler_state::start_due() {
   // The events of a change may be for triggers that come with it.
-  if (mirroring > 0)
+  if (mirroring > 0 || (changing_at && !handover->empty()))
     return;
   auto plan = store->read([this](const table_view& view, uint64_t) {
     return planner.next(view, planning_time());
@@ -198,6 +217,12 @@ void trigger_scheduler_state::record() {
   if (!progress || mirroring > 0)
     return;
   has_news = false;
+  // A backlog may have more events for nodes than the tables keep once handled.
+  auto seen = positions.seen_by_all(self->clock().now());
+  has_lagging_node = progress->handled_event() > max_node_lag
+                     && seen < progress->handled_event() - max_node_lag;
+  if (has_lagging_node)
+    progress->set_handled_event(seen);
   recorded_event = progress->handled_event();
   proto::Command command;
   *command.mutable_definition() = std::move(*progress);

@@ -7,6 +7,8 @@
 #include "actors/observed.hpp"
 #include "actors/replies.hpp"
 #include "planning/triggers/definition_mirror.hpp"
+#include "planning/triggers/event_followers.hpp"
+#include "planning/triggers/event_handover.hpp"
 #include "planning/triggers/event_keys.hpp"
 #include "planning/triggers/trigger_planner.hpp"
 #include "runtime/task/worker_key.hpp"
@@ -82,6 +84,13 @@ struct trigger_scheduler_state {
     caf::actor_clock::time_point deadline;
   };
 
+  /// A request to change definitions that is not answered yet.
+  struct pending_change {
+    proto::Request asked;
+    caf::typed_response_promise<proto::Reply> answer;
+    caf::actor_clock::time_point since;
+  };
+
   // -- constructors, destructors, and assignment operators --------------------
 
   explicit trigger_scheduler_state(trigger_scheduler_impl::pointer selfptr)
@@ -135,15 +144,6 @@ struct trigger_scheduler_state {
   /// Ends this actor, whose planner may have skipped what it could not read.
   void fail(const error& why);
 
-  /// Begins the first of `changes`, unless another one is under way.
-  void begin_next_change();
-
-  void change(proto::Request asked,
-              caf::typed_response_promise<proto::Reply> promise);
-
-  /// Reads again what a change affects.
-  void on_changed(const proto::DefinitionCommand& x);
-
   proto::Reply list(const proto::Request& asked) const;
 
   caf::result<proto::Reply> fire(const proto::Request& x);
@@ -152,6 +152,29 @@ struct trigger_scheduler_state {
   caf::result<proto::Reply> fire_at_nodes(const proto::FireRequest& x);
 
   caf::result<proto::Reply> firings(const proto::FiringsRequest& x);
+
+  // -- parts: changes of definitions (trigger_changes.cpp) --------------------
+
+  caf::result<proto::Reply> change(proto::Request asked);
+
+  /// Proposes or refuses the first of `changes`, unless it has to wait.
+  void advance_changes();
+
+  /// Returns whether all events that a change must wait for are handled here.
+  bool has_handled(const table_view& view, const event_handover& x);
+
+  void propose_change();
+
+  /// @param done The answer if the change was made.
+  void on_outcome(const proto::DefinitionCommand& x,
+                  const proto::ChangeFlowsReply& done,
+                  const proto::Outcome& outcome);
+
+  /// Answers the first of `changes`, and adds the events that it has delayed.
+  void end_change(const proto::Reply& reply);
+
+  /// Reads again what a change affects.
+  void on_changed(const proto::DefinitionCommand& x);
 
   // -- parts: events (trigger_events.cpp) -------------------------------------
 
@@ -163,7 +186,7 @@ struct trigger_scheduler_state {
   std::optional<uint64_t> find_key(const std::string& key) const;
 
   /// Checks that all triggers that wait for an event have room for it.
-  result<> check_backlogs(const std::string& event) const;
+  result<> check_backlogs(const proto::NoteCommand& x) const;
 
   /// Records the end of these runs, and notifies triggers that wait for it.
   /// @param f Called once, when that is durable.
@@ -269,9 +292,13 @@ struct trigger_scheduler_state {
 
   /// Changes of definitions that wait for their turn. Each is checked against
   /// the result of the one before.
-  std::deque<
-    std::pair<proto::Request, caf::typed_response_promise<proto::Reply>>>
-    changes;
+  std::deque<pending_change> changes;
+
+  /// For the first of `changes`, once it has had its turn.
+  std::optional<event_handover> handover;
+
+  /// Events that wait for the first of `changes`.
+  std::vector<std::pair<proto::NoteCommand, reply_handler>> delayed_events;
 
   /// Time from which the change that is under way applies.
   std::optional<int64_t> changing_at;
@@ -294,6 +321,9 @@ struct trigger_scheduler_state {
   /// Whether anything has started since the last `record`.
   bool has_news = false;
 
+  /// Whether the last `record` kept handled events for a node.
+  bool has_lagging_node = false;
+
   /// Whether it has read the events that were there at the start.
   bool has_begun = false;
 
@@ -313,6 +343,8 @@ struct trigger_scheduler_state {
   definition_news news;
 
   std::vector<follower> followers;
+
+  event_followers positions;
 
   /// When to call `review_ends` next.
   caf::actor_clock::time_point next_review;

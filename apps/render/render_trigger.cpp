@@ -33,7 +33,8 @@ std::string action_text(const proto::Trigger& x) {
 
 std::string next_text(const proto::TriggersReply::Item& x, unix_ms now) {
   if (x.definition().paused())
-    return "paused";
+    return x.backlog() == 0 ? "paused"
+                            : "paused, backlog " + std::to_string(x.backlog());
   if (x.next_ms() == 0 && !x.trouble().empty())
     return "";
   if (x.next_ms() == 0)

@@ -49,6 +49,7 @@ const Past = ({ name }) => {
 /** @param {{item: Json, isNamed?: boolean, again: () => void}} props */
 function Row({ item, isNamed, again }) {
   const { definition, nextMs, trouble, last } = item;
+  const backlog = Number(item.backlog ?? 0);
   const row = useRef();
   useEffect(() => { if (isNamed) row.current.scrollIntoView({ block: 'center' }); }, [isNamed]);
   const trigger = triggerOf(definition);
@@ -58,7 +59,8 @@ function Row({ item, isNamed, again }) {
   const next = Number(nextMs) ? html`<span title=${date(nextMs)}>${until(nextMs)}</span>`
     : html`<span class="soft">${trouble ? '' : 'on its event'}</span>`;
   return html`<tr ref=${row} aria-current=${isNamed ? 'true' : null}>
-    <td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}</td>
+    <td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}
+      ${backlog > 0 && html`<div class="soft">${plural(backlog, 'event')} in its backlog</div>`}</td>
     <td class="wide soft">${definition.owner}</td>
     <${LastRunCells} last=${last} href=${last?.id && `#/tasks/${last.id}`} />
     <td class="whole"><code>${when.text}</code> <span class="soft">${when.zone}</span></td>
@@ -68,9 +70,12 @@ function Row({ item, isNamed, again }) {
     <td class="whole">${definition.paused ? html`<span class="state"><${Mark} state="off" />paused</span>` : next}</td>
     <td class="buttons">
       ${mayChange(definition) && (definition.paused
-    ? html`<${Action} name="Resume" path="${path}/resume" done=${again} what="It is due again from now on." />`
+    ? html`<${Action} name="Resume" path="${path}/resume" done=${again}
+        what="It is due again from now on, and fires for the events in its backlog." />
+      ${backlog > 0 && html`<${Action} name="Discard and resume" path="${path}/resume?discard=true" done=${again}
+        what="It drops the ${plural(backlog, 'event')} in its backlog, and is due again from now on." />`}`
     : html`<${Action} name="Pause" path="${path}/pause" done=${again}
-        what="It does not start anything until it is resumed." />`)}
+        what="It does not start anything until it is resumed. Emitted events wait in its backlog." />`)}
       <${Action} name="Fire" path="${path}/fire" done=${again} what="It fires once now, in addition to its schedule." />
     </td></tr><${CauseRow} of=${last} columns=${11} />`;
 }

@@ -80,22 +80,32 @@ result<proto::Request> ask_put_trigger(const call& x) {
   return read ? result<proto::Request>{request} : read.error();
 }
 
+/// Completes a change of a trigger with the query parameter `discard`.
+result<proto::Request> with_discard(const call& x, proto::Request request) {
+  auto discard = flag(x, "discard");
+  if (!discard)
+    return discard.error();
+  if (discard.value())
+    change_in(request).add_discard(trigger_name(x));
+  return request;
+}
+
 result<proto::Request> ask_delete_trigger(const call& x) {
   proto::Request request;
   change_in(request).add_remove_triggers(trigger_name(x));
-  return request;
+  return with_discard(x, std::move(request));
 }
 
 result<proto::Request> ask_pause(const call& x) {
   proto::Request request;
   change_in(request).add_pause(trigger_name(x));
-  return request;
+  return with_discard(x, std::move(request));
 }
 
 result<proto::Request> ask_resume(const call& x) {
   proto::Request request;
   change_in(request).add_resume(trigger_name(x));
-  return request;
+  return with_discard(x, std::move(request));
 }
 
 result<proto::Request> ask_fire(const call& x) {
@@ -218,13 +228,13 @@ void add_trigger_routes(std::vector<route>& xs) {
   add("PUT", one, "putTrigger", body_use::required,
       {ask_put_trigger, answer_trigger_change});
   add("DELETE", one, "deleteTrigger", none,
-      {ask_delete_trigger, answer_trigger_change});
+      {ask_delete_trigger, answer_trigger_change}, {{"discard"}});
   add("POST", "/v1/triggers/{product}/{name}/fire", "fireTrigger", none,
       {ask_fire, answer_fire});
   add("POST", "/v1/triggers/{product}/{name}/pause", "pauseTrigger", none,
-      {ask_pause, answer_trigger_change});
+      {ask_pause, answer_trigger_change}, {{"discard"}});
   add("POST", "/v1/triggers/{product}/{name}/resume", "resumeTrigger", none,
-      {ask_resume, answer_trigger_change});
+      {ask_resume, answer_trigger_change}, {{"discard"}});
   add("GET", "/v1/triggers/{product}/{name}/history", "getFirings", none,
       {ask_history, answer_history}, {{"limit"}});
   add("GET", "/v1/triggers/{product}/{name}/next", "getNextTimes", none,

@@ -116,7 +116,7 @@ std::vector<std::string> changed_keys(const proto::DefinitionCommand& x) {
     out.push_back(key_in(kind::trigger, name));
   for (auto& name : x.remove_calendars())
     out.push_back(key_in(kind::calendar, name));
-  for (auto* names : {&x.pause(), &x.resume()})
+  for (auto* names : {&x.pause(), &x.resume(), &x.discard()})
     for (auto& name : *names)
       for (auto what : {kind::flow, kind::trigger})
         out.push_back(key_in(what, name));
@@ -173,6 +173,8 @@ proto::DefinitionCommand mirror_command(const table_view& view,
         = row.since_event();
     if (!own || !has_same_work(*own, row) || has_other_start)
       put(row, out);
+    if (own && row.discarded_event() > own->cluster_since_event())
+      out.add_discard(trigger_in(row).name());
     if (row.paused() != (own && own->paused()))
       *(row.paused() ? out.add_pause() : out.add_resume())
         = trigger_in(row).name();

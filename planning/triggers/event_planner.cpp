@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <utility>
 #include <vector>
 
@@ -57,6 +58,21 @@ choose(const proto::Schedule& rules, const firing_place& here,
   return out;
 }
 
+/// Returns whether a trigger takes an event that it waits for. While it is
+/// paused, it takes only emitted events: the cluster's own would be stale by
+/// the time of the resume, and a full backlog could not refuse them.
+bool takes_event(const table_view& view, const proto::DefinitionRow& row,
+                 const proto::PersonRow& owner, const proto::Event& x) {
+  const auto& name
+    = row.has_trigger() ? row.trigger().name() : row.flow().name();
+  if (!may_start(x, product_of_flow(name), owner))
+    return false;
+  return !row.paused()
+         || (check_own_event(x.name())
+             && !(owner.is_member() && owner.is_revoked())
+             && get_format(view) >= safe_defaults_format);
+}
+
 /// Removes the events that the trigger's history shows as handled: nodes have
 /// started runs for them, or they were given up. A new leader or a restore
 /// replays such events.
@@ -86,9 +102,10 @@ void event_planner::begin(const table_view& view, int64_t now) {
   seen_ = std::max(seen_, get_count(view, definition_count::handled_event));
   for (auto& trigger : get_backlogged(view))
     queue_of(trigger, now);
-  // The clock may have been set back.
+  // The clock may have been set back, or a trigger resumed.
   for (auto& [trigger, queue] : queues_)
-    schedule(trigger, queue, now);
+    if (!queue.is_open())
+      turns_.set(trigger, {now, now});
 }
 
 void event_planner::set(const proto::Trigger& x, uint64_t since,
@@ -166,12 +183,12 @@ void event_planner::fill_queues(const table_view& view, firing_desk& desk,
     if (desk.here.node.empty())
       erase_settled(view, trigger, events, now);
     auto row = get_trigger(view, trigger);
-    if (!row || row->paused())
+    if (!row)
       continue;
     auto owner = get_person(view, row->owner());
     for (auto& event :
          choose(trigger_in(*row).schedule(), desk.here, events, now))
-      if (may_start(*event, product_of_flow(trigger), owner))
+      if (takes_event(view, *row, owner, *event))
         queue_of(trigger, now).add(event);
   }
 }
@@ -194,7 +211,9 @@ event_queue& event_planner::queue_of(const std::string& trigger, int64_t now) {
 
 void event_planner::schedule(const std::string& trigger, const event_queue& x,
                              int64_t now) {
-  if (!x.is_open())
+  if (x.is_paused())
+    turns_.set(trigger, {}); // Until the trigger changes.
+  else if (!x.is_open())
     turns_.set(trigger, {now, x.is_stuck() ? now + retry_pause_s : now});
 }
 
@@ -255,12 +274,19 @@ void event_planner::settled(const due_run& x, const run_fate& fate,
 // -- properties ---------------------------------------------------------------
 
 std::string event_planner::find_full(const table_view& view,
-                                     const std::string& event,
+                                     const proto::Event& event,
                                      uint64_t most) const {
-  if (auto* found = awaited_.find(event))
-    for (auto& [trigger, since] : *found)
-      if (queues_.contains(trigger) && get_backlog_size(view, trigger) >= most)
-        return trigger;
+  const auto* found = awaited_.find(event.name());
+  if (!found)
+    return {};
+  for (const auto& [trigger, since] : *found) {
+    auto is_full
+      = queues_.contains(trigger) && get_backlog_size(view, trigger) >= most;
+    if (auto row = is_full ? get_trigger(view, trigger) : std::nullopt;
+        row && is_wanted(trigger_in(*row).schedule(), event)
+        && takes_event(view, *row, get_person(view, row->owner()), event))
+      return trigger;
+  }
   return {};
 }
 

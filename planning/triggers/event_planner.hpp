@@ -62,9 +62,9 @@ public:
     return awaited_.find(event) != nullptr;
   }
 
-  /// Returns a trigger that waits for an event and has *most* or more in its
+  /// Returns a trigger that would take an event, and has *most* or more in its
   /// backlog; empty if there is none.
-  std::string find_full(const table_view& view, const std::string& event,
+  std::string find_full(const table_view& view, const proto::Event& event,
                         uint64_t most) const;
 
   /// Returns whether there is something to do.

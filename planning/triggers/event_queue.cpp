@@ -6,12 +6,15 @@
 #include "planning/triggers/event_relay.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/event/failed_events.hpp"
+#include "runtime/flow/flow_start.hpp"
+#include "runtime/members/event_scope.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/event_condition.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/trust_rows.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
@@ -64,7 +67,7 @@ struct event_queue::turn {
   bool is_probe;
   /// Absent if the trigger was removed.
   std::optional<proto::Trigger> trigger{};
-  bool is_paused = false;
+  proto::PersonRow owner{};
   /// Number of the last event that arrived under an earlier schedule.
   uint64_t since_event = 0;
   /// Why the trigger cannot start runs at the moment; empty if it can.
@@ -79,8 +82,8 @@ struct event_queue::turn {
 
   /// Returns why the trigger does not want an event any more; null if it does.
   const char* why_unwanted(const proto::Event& event) const {
-    if (is_paused)
-      return "the trigger was paused while its event waited";
+    if (!may_start(event, product_of_flow(trigger->name()), owner))
+      return "the trigger's new owner takes no events from this sender";
     if (event.number() <= since_event && !is_wanted(trigger->schedule(), event))
       return "'on' or 'when' was changed while its event waited";
     if (is_too_late(trigger->schedule(), event, now))
@@ -104,13 +107,17 @@ void event_queue::plan(const table_view& view, firing_desk& desk, int64_t now,
                        trigger_plan& out) {
   turn x{
     view, desk, out, now, flow_reader{view}, std::exchange(is_stuck_, false)};
-  if (auto row = get_trigger(view, trigger_)) {
+  auto row = get_trigger(view, trigger_);
+  if (row) {
     x.trigger = trigger_in(*row);
     x.since_event = row->since_event();
-    x.is_paused = row->paused();
+    x.owner = get_person(view, row->owner());
     x.obstacle = desk.find_obstacle(view, *x.trigger);
   }
   may_have_backlog_ = get_backlog_size(view, trigger_) > 0;
+  is_paused_ = is_stuck_ = !x.is_void() && row->paused();
+  if (is_paused_)
+    return;
   auto goes_on = true;
   for_each_in_backlog(view, trigger_, [&](auto& event) {
     return goes_on = take(x, event, true);

@@ -51,9 +51,14 @@ public:
     return open_ > 0;
   }
 
-  /// Returns whether the last try met an obstacle or a refusal.
+  /// Returns whether the last try met an obstacle, a refusal or a pause.
   bool is_stuck() const {
     return is_stuck_;
+  }
+
+  /// Returns whether the trigger was paused at the last try.
+  bool is_paused() const {
+    return is_paused_;
   }
 
   bool is_empty() const {
@@ -88,6 +93,8 @@ private:
   size_t open_ = 0;
 
   bool is_stuck_ = false;
+
+  bool is_paused_ = false;
 
   bool may_have_backlog_ = true;
 

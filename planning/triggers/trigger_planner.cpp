@@ -152,8 +152,8 @@ void trigger_planner::set(const table_view& view,
     of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
   if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
     absent_.insert(trigger.name());
-  // The cluster keeps the events for which nodes may have to wait.
-  if (!row.paused() && (is_here || desk_.here.node.empty()))
+  // The cluster keeps the events of a pause, also for the triggers of nodes.
+  if (desk_.here.node.empty() || (is_here && !row.paused()))
     events_.set(trigger, row.since_event(), desk_.here,
                 row.cluster_since_event());
   if (row.paused() || (!is_here && !desk_.here.node.empty()))

@@ -4,6 +4,7 @@
 #include "planning/triggers/unstarted_firings.hpp"
 
 #include "storage/rows/backlog_rows.hpp"
+#include "storage/rows/definition_tables.hpp"
 
 namespace coppice {
 
@@ -20,7 +21,11 @@ proto::FiringsReply unstarted_firings(const table_view& view,
     return static_cast<uint32_t>(out.firings_size()) < x.limit;
   };
   auto& name = x.trigger.name();
-  if (auto why = planner.troubles().why_waiting(name, now); !why.empty()) {
+  auto definition = get_trigger(view, name);
+  auto why = definition && definition->paused()
+               ? "the trigger is paused"
+               : planner.troubles().why_waiting(name, now);
+  if (!why.empty()) {
     if (auto due = planner.owed_since(name))
       add(*due, proto::WAITING, why);
     auto size = get_backlog_size(view, name);

@@ -99,6 +99,8 @@ std::string of_definitions(const proto::DefinitionCommand& x) {
   add_names(paused, "trigger ", x.pause());
   std::string resumed;
   add_names(resumed, "trigger ", x.resume());
+  std::string discarded;
+  add_names(discarded, "trigger ", x.discard());
   std::string out;
   auto add = [&](const std::string& names, const char* what) {
     if (!names.empty())
@@ -108,6 +110,7 @@ std::string of_definitions(const proto::DefinitionCommand& x) {
   add(gone, "remove ");
   add(paused, "pause ");
   add(resumed, "resume ");
+  add(discarded, "discard the backlog of ");
   return out;
 }
 

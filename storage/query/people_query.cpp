@@ -14,6 +14,7 @@
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -113,10 +114,19 @@ std::vector<proto::Request> requests_to_stop(const table_view& view,
   std::vector<proto::Request> out;
   for (auto kind : {definition_kind::flow, definition_kind::trigger})
     for_each_definition(view, kind, "", [&](auto& row) {
-      if (row.owner() == owner && !row.paused()
-          && (row.has_trigger() || row.flow().has_trigger()))
-        out.emplace_back().mutable_change_flows()->mutable_change()->add_pause(
-          trigger_in(row).name());
+      if (row.owner() != owner
+          || !(row.has_trigger() || row.flow().has_trigger()))
+        return true;
+      auto trigger = trigger_in(row);
+      proto::DefinitionCommand x;
+      if (!row.paused())
+        x.add_pause(trigger.name());
+      // Whoever takes the trigger over must not run the owner's events.
+      if (!trigger.schedule().on().empty()
+          && get_format(view) >= safe_defaults_format)
+        x.add_discard(trigger.name());
+      if (x.ByteSizeLong() > 0)
+        *out.emplace_back().mutable_change_flows()->mutable_change() = x;
       return true;
     });
   for (auto& row : get_services(view))

@@ -3,8 +3,10 @@
 
 #include "storage/rows/backlog_rows.hpp"
 
+#include "runtime/event/event_data.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/definition_tables.hpp"
+#include "storage/rows/node_list_rows.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -94,6 +96,17 @@ void change_backlog(table_view& view, const proto::BacklogChange& x,
   put_backlog_size(view, x.trigger(), get_backlog_size(view, x.trigger()) - 1);
 }
 
+void clear_backlog(table_view& view, const std::string& trigger) {
+  std::vector<std::string> keys;
+  for_each_row(view, table::backlog, trigger + '\0', [&](auto key, auto) {
+    keys.emplace_back(key);
+    return true;
+  });
+  for (auto& key : keys)
+    erase_entry(view, table::backlog, key);
+  put_backlog_size(view, trigger, 0);
+}
+
 void expire_started(table_view& view, int64_t now_ms, size_t max_events) {
   auto limit = key_of_start_time(now_ms - longest_backup_ms);
   std::vector<std::string> old;
@@ -140,6 +153,17 @@ void for_each_in_backlog(const table_view& view, const std::string& trigger,
       fail_row(view, table::backlog, key);
     return event && fun(*event);
   });
+}
+
+bool has_event_after(const table_view& view, uint64_t after,
+                     const std::set<std::string>& names) {
+  auto is_found = false;
+  if (!names.empty())
+    for_each_event(view, after, [&](auto& x) {
+      is_found = names.contains(event_name(x));
+      return !is_found;
+    });
+  return is_found;
 }
 
 } // namespace coppice

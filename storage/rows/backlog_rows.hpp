@@ -8,6 +8,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,9 @@ inline constexpr int64_t longest_backup_ms = 3'600'000;
 void change_backlog(table_view& view, const proto::BacklogChange& x,
                     int64_t now_ms);
 
+/// Drops all events from the backlog of a trigger.
+void clear_backlog(table_view& view, const std::string& trigger);
+
 /// Forgets up to *max_events* events that left their backlogs too long ago to
 /// matter for a restore.
 void expire_started(table_view& view, int64_t now_ms, size_t max_events);
@@ -43,5 +47,9 @@ std::vector<std::string> get_backlogged(const table_view& view);
 /// Calls *fun* for the events in a backlog, in order, until it returns false.
 void for_each_in_backlog(const table_view& view, const std::string& trigger,
                          const std::function<bool(const proto::Event&)>& fun);
+
+/// Returns whether an event with one of these names has a number above *after*.
+bool has_event_after(const table_view& view, uint64_t after,
+                     const std::set<std::string>& names);
 
 } // namespace coppice

@@ -42,6 +42,12 @@ public:
         if (!is_name(name)
             || (!get_trigger(ctx_.view, name) && !is_new(command, name)))
           refuse(ec::not_found, "there is no trigger '" + name + "'");
+    for (const auto& name : command.discard())
+      check_name(name);
+    const auto& events = command.settled_events();
+    if (has_event_after(ctx.view, command.handled_event(),
+                        {events.begin(), events.end()}))
+      refuse(ec::overloaded, "an event has arrived meanwhile; try again");
   }
 
   const std::optional<error>& why_refused() const {
@@ -194,6 +200,17 @@ void edit_schedules(context ctx, const proto::DefinitionCommand& command) {
     }
 }
 
+/// Makes a trigger drop its backlog, and ignore all earlier events.
+void discard_events(context ctx, const std::string& name) {
+  auto row = get_trigger(ctx.view, name);
+  if (!row)
+    return;
+  clear_backlog(ctx.view, name);
+  row->set_since_event(get_node_list_head(ctx.view).last_event);
+  row->set_discarded_event(row->since_event());
+  put_definition(ctx.view, *row);
+}
+
 /// Returns whether the firing has ended somewhere, or another node starts it.
 bool is_taken(const std::vector<proto::NodeFiring>& known,
               const proto::NodeFiring& x) {
@@ -252,6 +269,7 @@ bool changes_any(const proto::DefinitionCommand& x) {
   return x.put_size() + x.remove_size() + x.put_triggers_size()
            + x.remove_triggers_size() + x.put_calendars_size()
            + x.remove_calendars_size() + x.pause_size() + x.resume_size()
+           + x.discard_size()
          > 0;
 }
 
@@ -262,6 +280,8 @@ void apply_definition(context ctx, const proto::DefinitionCommand& command,
   reviewer review{ctx, command};
   if (auto& why = review.why_refused())
     return set_error(*outcome.mutable_error(), why->code, why->message);
+  for (const auto& name : command.discard())
+    discard_events(ctx, name);
   for (auto& x : command.put())
     put(ctx, x);
   for (auto& x : command.put_triggers())

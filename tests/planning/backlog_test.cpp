@@ -4,10 +4,13 @@
 // Tests events whose triggers cannot start yet, their idempotency keys, and the
 // warnings that users see.
 
+#include "planning/definition_removals.hpp"
 #include "planning/triggers/definition_mirror.hpp"
+#include "planning/triggers/event_handover.hpp"
 #include "planning/triggers/event_relay.hpp"
 #include "planning/triggers/node_firings.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/rows/trust_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "tests/planning/trigger_fixture.hpp"
 
@@ -44,6 +47,26 @@ struct backlog_fixture : trigger_fixture {
 
   std::string warning(const std::string& name = "p/t") const {
     return leader.troubles().describe(name, now);
+  }
+
+  /// Pauses or resumes the trigger.
+  void set_paused(bool is_paused, bool discards = false) {
+    proto::DefinitionCommand x;
+    *(is_paused ? x.add_pause() : x.add_resume()) = "p/t";
+    if (discards)
+      x.add_discard("p/t");
+    commit(x);
+    cluster.read([this](auto& view) {
+      leader.changed(view, "p/t", now);
+      return 0;
+    });
+  }
+
+  std::string why_refused(const proto::DefinitionCommand& x) {
+    return cluster.read([&](auto& view) {
+      auto okay = check_backlogs_kept(view, x);
+      return okay ? "" : okay.error().message;
+    });
   }
 
   /// The number of the pending event.
@@ -118,22 +141,113 @@ CAF_TEST(a restore repeats what started while the backup was made) {
 }
 
 CAF_TEST(an event that is not wanted any more leaves a note) {
-  backlog_fixture paused;
-  proto::DefinitionCommand pause;
-  pause.add_pause("p/t");
-  paused.commit(pause);
   backlog_fixture late;
   auto x = backlog_fixture::trigger("p/t", "e", true);
   x.mutable_schedule()->mutable_within()->set_seconds(1);
   late.define(x);
   backlog_fixture other;
   other.define(backlog_fixture::trigger("p/t", "other"));
-  for (auto* f : {&paused, &late, &other}) {
+  for (auto* f : {&late, &other}) {
     CAF_CHECK_EQUAL(f->starts_once_worker_is_up(), 0u);
     CAF_CHECK_EQUAL(f->backlog("p/t"), 0u);
     CAF_CHECK_EQUAL(f->warning(), "");
     CAF_CHECK(f->given_up("p/t").at(0).state() == proto::SKIPPED);
   }
+}
+
+CAF_TEST(a paused trigger keeps emitted events for the resume) {
+  backlog_fixture f;
+  auto x = backlog_fixture::trigger("p/t", "e", true);
+  x.mutable_schedule()->add_on("ended:p/f");
+  f.define(x);
+  f.work();
+  f.set_paused(true);
+  f.emit("e");
+  f.emit("ended:p/f");
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 0u);
+  f.new_leader();
+  f.emit("e");
+  f.work();
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 3u);
+  CAF_CHECK_EQUAL(f.warning(), "");
+  CAF_MESSAGE("they cost no work while they wait");
+  CAF_CHECK(!f.leader.events().is_due(0, f.now + 1'000));
+  f.set_paused(false);
+  f.work();
+  CAF_CHECK_EQUAL(f.started.size(), 3u);
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
+}
+
+CAF_TEST(discarded events stay away after a restore) {
+  backlog_fixture f;
+  f.set_paused(true);
+  f.emit("e");
+  f.set_paused(false, true);
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
+  f.restore();
+  f.emit("e");
+  CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 1u);
+}
+
+CAF_TEST(the paused trigger of a revoked member keeps no events) {
+  backlog_fixture f;
+  f.write([](table_view& view) {
+    proto::PersonRow ann;
+    ann.set_name("ann");
+    ann.set_is_member(true);
+    ann.set_is_revoked(true);
+    put_person(view, ann);
+    auto row = get_trigger(view, "p/t").value();
+    row.set_owner("ann");
+    put_definition(view, row);
+  });
+  f.set_paused(true, true);
+  proto::Command event;
+  event.mutable_note()->set_text("x");
+  event.mutable_note()->set_name("e");
+  event.mutable_note()->set_by("token root");
+  event.mutable_note()->set_is_by_admin(true);
+  f.cluster.run(event);
+  f.work();
+  CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
+}
+
+CAF_TEST(no change strands a backlog unless it discards it) {
+  backlog_fixture f;
+  proto::DefinitionCommand x;
+  *x.add_put_triggers() = backlog_fixture::trigger("p/t", "other");
+  CAF_CHECK(f.why_refused(x).starts_with(
+    "the new 'on' of the trigger 'p/t' would drop 1 event from its backlog"));
+  x.mutable_put_triggers(0)->mutable_schedule()->add_on("e");
+  CAF_CHECK_EQUAL(f.why_refused(x), "");
+  x.Clear();
+  x.add_remove_triggers("p/t");
+  CAF_CHECK(f.why_refused(x).starts_with("removing the trigger 'p/t'"));
+  CAF_MESSAGE("a flow of the same name can take the trigger's place");
+  x.add_put()->set_name("p/t");
+  x.mutable_put(0)->mutable_trigger()->add_on("e");
+  CAF_CHECK_EQUAL(f.why_refused(x), "");
+  f.commit(x);
+  x.clear_remove_triggers();
+  x.mutable_put(0)->clear_trigger();
+  CAF_CHECK(f.why_refused(x).starts_with("removing the trigger 'p/t'"));
+  x.add_discard("p/t");
+  CAF_CHECK_EQUAL(f.why_refused(x), "");
+}
+
+CAF_TEST(a change is refused if one of its events has overtaken it) {
+  backlog_fixture f;
+  proto::Command command;
+  auto& x = *command.mutable_definition();
+  x.add_pause("p/t");
+  auto handover = f.cluster.read([&](auto& view) {
+    return event_handover{view, x};
+  });
+  handover.guard(x, f.leader.events().handled());
+  f.emit("other");
+  CAF_CHECK(!f.cluster.run(command).definition().has_error());
+  f.emit("e");
+  CAF_CHECK(f.cluster.run(command).definition().has_error());
 }
 
 CAF_TEST(a trigger waits for its time zone and names it) {

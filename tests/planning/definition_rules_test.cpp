@@ -3,6 +3,7 @@
 
 #include "planning/definition_rules.hpp"
 
+#include "planning/definition_removals.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/firing_walk.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -78,6 +79,60 @@ CAF_TEST(nothing goes that a trigger needs) {
   CAF_CHECK_EQUAL(complaint(flow), "");
   CAF_CHECK(!apply(flow).has_error());
   CAF_CHECK(!row("ops/t").has_trigger());
+}
+
+CAF_TEST(a flow and a calendar can be renamed along with their trigger) {
+  proto::DefinitionCommand x;
+  x.add_remove("bank/nightly");
+  x.add_remove_calendars("holidays");
+  auto& flow = *x.add_put();
+  flow.set_name("bank/night");
+  run_fixture::add(flow, "a");
+  x.add_put_calendars()->set_name("closed");
+  auto& y = *x.add_put_triggers() = trigger("ops/t");
+  y.mutable_schedule()->add_except("closed");
+  CAF_CHECK_EQUAL(complaint(x),
+                  "the trigger 'ops/t' starts the flow 'bank/nightly'");
+  y.set_flow("bank/night");
+  CAF_CHECK_EQUAL(complaint(x), "");
+}
+
+CAF_TEST(pruning removes only what is from the files and unused) {
+  unwrap(aut.store().apply(
+    [](table_view& view) {
+      auto x = get_definition(view, definition_kind::flow, "bank/nightly");
+      x->set_file(7);
+      put_definition(view, *x);
+    },
+    {{aut.store().applied() + 1, 1}, {}}));
+  proto::Request asked;
+  asked.mutable_change_flows()->add_pruned_files(7);
+  auto& x = *asked.mutable_change_flows()->mutable_change();
+  x.add_remove("bank/nightly");
+  x.add_remove_triggers("ops/t");
+  auto prune = [&] {
+    return aut.read([&](auto& view) {
+      auto okay = check_pruning(view, asked);
+      return okay ? "" : okay.error().message;
+    });
+  };
+  CAF_CHECK_EQUAL(prune(), "");
+  CAF_CHECK(x.remove_size() == 1 && x.remove_triggers_size() == 0);
+  proto::DefinitionCommand other;
+  auto& outer = *other.add_put();
+  outer.set_name("bank/outer");
+  outer.add_jobs()->set_flow("bank/nightly");
+  apply(other);
+  CAF_CHECK_EQUAL(prune(),
+                  "the flow 'bank/outer' runs the flow 'bank/nightly'");
+  outer.clear_jobs();
+  outer.mutable_trigger()->add_on("ended:bank/nightly");
+  apply(other);
+  CAF_CHECK_EQUAL(prune(),
+                  "the flow 'bank/outer' waits for the end of 'bank/nightly'");
+  asked.set_by("token somebody");
+  CAF_CHECK_EQUAL(prune(), "");
+  CAF_CHECK_EQUAL(x.remove_size(), 0);
 }
 
 CAF_TEST(a trigger starts what is there) {

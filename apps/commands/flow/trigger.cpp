@@ -8,6 +8,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render_trigger.hpp"
 #include "apps/render/text.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
 
@@ -34,6 +35,7 @@ void declare_trigger(po::options_description& x) {
     "next: only times after this one (default: now)")(
     "count,n", text_value("N"), "next: number of times (default 5)")(
     "wait,w", "fire: show progress until the run has ended")(
+    "discard", "pause, resume, remove: drop the events in the backlog")(
     "limit", text_value("N"), "history: at most N firings (default 20)")(
     "product", text_value("NAME"),
     "import: prefix for the trigger names (default cron)")(
@@ -119,14 +121,19 @@ exit_code show_history(context& ctx, const std::string& trigger, uint32_t limit,
 
 exit_code change(context& ctx, proto::DefinitionCommand x, const names& of,
                  const char* said) {
+  auto code = exit_code::success;
+  auto discards = x.discard_size() > 0;
+  if (discards && !ctx.expect_format(format_needed_by(x), code))
+    return code;
   proto::Request request;
   *request.mutable_change_flows()->mutable_change() = std::move(x);
   proto::Reply reply;
-  auto code = exit_code::success;
   if (!ctx.ask(std::move(request), reply, code))
     return code;
   for (auto& y : of)
     ctx.out << printable(y) << said << "\n";
+  if (auto count = reply.change_flows().discarded(); discards)
+    ctx.out << count << (count == 1 ? " event" : " events") << " discarded\n";
   return code;
 }
 
@@ -142,8 +149,11 @@ template <class Add>
 result<action>
 prepare_change(const arguments& args, const char* said, Add add) {
   proto::DefinitionCommand x;
-  for (auto& trigger : rest(args))
+  for (auto& trigger : rest(args)) {
     add(x, trigger);
+    if (args.has("discard"))
+      x.add_discard(trigger);
+  }
   return action{[x, said, of = rest(args)](context& ctx) {
     return change(ctx, x, of, said);
   }};
@@ -248,7 +258,9 @@ const command trigger_command_info{
   = "Triggers are defined with 'coppice apply' (docs/reference/triggers.md).\n"
     "'next' shows the next times at which a trigger or a cron expression is\n"
     "due; an expression needs no cluster. 'fire' starts the trigger's work\n"
-    "now. 'import' converts a crontab to a trigger file and prints it.\n"
+    "now. A paused trigger keeps emitted events in its backlog until "
+    "'resume'.\n"
+    "'import' converts a crontab to a trigger file and prints it.\n"
     "\n"
     "Example: coppice trigger next --zone Europe/Berlin '30 2 * * MON-FRI'\n"
     "         coppice trigger history ops/backup\n"

@@ -7,12 +7,15 @@
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
+#include "tests/support/seeds.hpp"
 
 #include <caf/event_based_actor.hpp>
 #include <caf/test/dsl.hpp>
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -333,6 +336,123 @@ CAF_TEST(a full backlog refuses only new events of its own trigger) {
   pass(2);
   CAF_CHECK_EQUAL(shards.specs.size(), 3u);
   CAF_CHECK_EQUAL(concerns(), "");
+}
+
+CAF_TEST(each event starts one run while its trigger is changed) {
+  auto trigger_named = [](int number) {
+    proto::Trigger x;
+    x.set_name("ops/t" + std::to_string(number));
+    x.mutable_task()->set_kind("noop");
+    x.mutable_schedule()->add_on("paid");
+    return x;
+  };
+  auto current = 0;
+  define("ops/t0", 1'000'000, "paid");
+  std::map<std::string, int> starts;
+  for (auto seed : slow_seeds(40)) {
+    std::mt19937 random{seed};
+    auto emit = [&] {
+      proto::Request x;
+      x.mutable_emit()->set_name("paid");
+      x.mutable_emit()->set_data("{\"n\":" + std::to_string(starts.size())
+                                 + "}");
+      starts[x.emit().data()] = 0;
+      caf::anon_send(aut, x);
+      for (auto n = random() % 8; n > 0; --n)
+        consume_message();
+    };
+    auto change = [&](const proto::DefinitionCommand& x) {
+      proto::Request request;
+      *request.mutable_change_flows()->mutable_change() = x;
+      emit();
+      caf::anon_send(aut, request);
+      emit();
+    };
+    proto::DefinitionCommand x;
+    auto trigger = trigger_named(current);
+    if (auto what = random() % 3; what == 0) {
+      x.add_remove_triggers(trigger.name());
+      trigger = trigger_named(++current);
+    } else if (what == 1) {
+      x.add_pause(trigger.name());
+      proto::Request pause;
+      *pause.mutable_change_flows()->mutable_change() = std::exchange(x, {});
+      emit();
+      caf::anon_send(aut, pause);
+      x.add_resume(trigger.name());
+    }
+    trigger.mutable_schedule()->add_on("e" + std::to_string(starts.size()));
+    *x.add_put_triggers() = trigger;
+    change(x);
+    pass(1);
+    proto::Request list;
+    list.mutable_triggers();
+    auto known = ask(list).triggers();
+    CAF_REQUIRE_EQUAL(known.triggers_size(), 1);
+    CAF_REQUIRE_EQUAL(known.triggers(0).definition().trigger().name(),
+                      trigger.name());
+  }
+  for (auto& spec : shards.specs)
+    ++starts[spec.flow().event()];
+  CAF_CHECK(std::ranges::all_of(starts, [](auto& x) { return x.second == 1; }));
+}
+
+CAF_TEST(the full backlog of a paused trigger refuses the sender) {
+  define("ops/t", 1'000, "paid");
+  proto::Request request;
+  auto& change = *request.mutable_change_flows()->mutable_change();
+  change.add_pause("ops/t");
+  ask(request);
+  proto::Request emit;
+  emit.mutable_emit()->set_name("paid");
+  for (auto i = 0; i < 4; ++i)
+    CAF_CHECK_EQUAL(ask(emit).has_error(), i == 3);
+  CAF_CHECK_EQUAL(concerns(),
+                  "trigger ops/t is paused, with 3 events in its backlog");
+  CAF_CHECK_EQUAL(history_of("ops/t").firings_size(), 3);
+  change.Clear();
+  change.add_remove_triggers("ops/t");
+  CAF_CHECK(ask(request).has_error());
+  change.add_discard("ops/t");
+  auto discarded = ask(request).change_flows().discarded();
+  CAF_CHECK_EQUAL(discarded, 3u);
+  CAF_CHECK(shards.specs.empty());
+}
+
+CAF_TEST(a change waits a while for nodes to receive earlier events) {
+  define("ops/each", 1'000, "paid", "every-node");
+  proto::Request emit;
+  emit.mutable_emit()->set_name("paid");
+  proto::Request follow;
+  follow.mutable_follow()->set_node("w");
+  auto is_paused = [this] {
+    return log.read(
+      [](auto& x) { return get_trigger(x, "ops/each")->paused(); });
+  };
+  auto set_paused = [&](bool pauses) {
+    proto::Request x;
+    auto& change = *x.mutable_change_flows()->mutable_change();
+    *(pauses ? change.add_pause() : change.add_resume()) = "ops/each";
+    caf::anon_send(aut, x);
+    consume_messages();
+  };
+  auto report = [&](uint64_t seen) {
+    follow.mutable_follow()->set_seen_event(seen);
+    ask(follow);
+  };
+  report(ask(emit).emit().number());
+  auto last = ask(emit).emit().number();
+  set_paused(true);
+  CAF_CHECK(!is_paused());
+  report(last);
+  CAF_CHECK(is_paused());
+  set_paused(false);
+  CAF_MESSAGE("but not for a node that is silent");
+  ask(emit);
+  set_paused(true);
+  CAF_CHECK(!is_paused());
+  pass(6);
+  CAF_CHECK(is_paused());
 }
 
 CAF_TEST(a wait on a node is a concern while the node repeats it) {
