@@ -50,7 +50,7 @@ definition_origins::complete(const proto::FlowsReply& known, bool prunes,
                           "'coppice trigger remove' removes it");
     } else if (!prunes) {
       notes.push_back(x.name() + " is no longer in " + in_quotes(file->second)
-                      + ", but stays defined; --prune removes it");
+                      + ", but stays defined");
     } else {
       *(x.kind() == proto::DefinitionOrigin::FLOW ? change.add_remove()
         : x.kind() == proto::DefinitionOrigin::TRIGGER

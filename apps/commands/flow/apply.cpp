@@ -41,8 +41,9 @@ void declare_apply(po::options_description& x) {
   x.add_options()("check", "only check the files; needs no cluster")(
     "diff", "only show which jobs and keys would change; input files are "
             "uploaded for the comparison")(
-    "prune", "remove the definitions that you applied from these files "
-             "earlier, and that are missing from them")(
+    "no-prune", "keep the definitions that you applied from these files "
+                "earlier, and that are missing from them")(
+    "prune", "remove those definitions (the default)")(
     "strict", "treat warnings as errors: apply nothing if there is one")(
     "take-over", "also apply unchanged definitions, so that you become their "
                  "owner and they run with your rights")(
@@ -56,7 +57,8 @@ struct apply_input {
   std::vector<std::string> warnings;
   bool is_strict = false;
   bool is_diff = false;
-  bool prunes = false;
+  bool prunes = true;
+  bool is_prune_explicit = false;
   bool takes_over = false;
   bool prints_json = false;
   definition_origins origins;
@@ -315,22 +317,26 @@ uint64_t id_of_file(const std::string& file) {
          | 1;
 }
 
-/// Names the definitions that have left the files, or adds their removal.
+/// Adds the removal of the definitions that have left the files, or names them.
 exit_code add_leftovers(context& ctx, const apply_input& order,
-                        proto::DefinitionCommand& change,
+                        proto::ChangeFlowsRequest& out,
                         apply_summary& summary) {
   auto code = exit_code::success;
-  if ((order.prunes
-       && !ctx.expect_format({lasting_changes_format, "--prune"}, code))
-      || ctx.find_format(lasting_changes_format, code) < lasting_changes_format)
+  auto format = ctx.find_format(safe_defaults_format, code);
+  if (format < lasting_changes_format)
     return code;
+  auto& change = *out.mutable_change();
   proto::Request request;
   proto::Reply reply;
   *request.mutable_flows() = order.origins.request();
   if (request.flows().ByteSizeLong() > 0 && !ctx.ask(request, reply, code))
     return code;
-  auto [removed, notes]
-    = order.origins.complete(reply.flows(), order.prunes, change);
+  // For 0.13. Its leader would remove a trigger that has a backlog.
+  auto prunes = order.prunes
+                && (order.is_prune_explicit || format >= safe_defaults_format);
+  auto [removed, notes] = order.origins.complete(reply.flows(), prunes, change);
+  if (!removed.empty())
+    *out.mutable_pruned_files() = request.flows().files();
   for (auto& line : removed)
     summary.text += printable(line) + '\n';
   for (auto [kind, names] : {std::pair{"flow", &change.remove()},
@@ -349,8 +355,8 @@ void warn_of_unrecorded_origins(context& ctx, const proto::Error& why) {
   // A missing role has no error code of its own.
   if (why.code() != static_cast<uint32_t>(ec::forbidden)
       && !why.message().starts_with("this needs the role"))
-    ctx.complain("warning: --prune may miss these definitions, because the "
-                 "cluster has not recorded their files: "
+    ctx.complain("warning: these definitions will stay if they leave their "
+                 "files, which the cluster has not recorded: "
                  + why.message());
 }
 
@@ -396,13 +402,19 @@ exit_code apply_all(context& ctx, apply_input order) {
   take_changes(*all.mutable_put_calendars(), known.calendars,
                *change.mutable_put_calendars(), order.takes_over, summary);
   auto is_unchanged = change.ByteSizeLong() == 0;
-  if (code = add_leftovers(ctx, order, change, summary);
+  if (code
+      = add_leftovers(ctx, order, *request.mutable_change_flows(), summary);
       code != exit_code::success)
     return code;
   proto::Reply reply;
   if (change.ByteSizeLong() > 0 && !order.is_diff) {
+    auto removes = !request.change_flows().pruned_files().empty();
     auto answer = ctx.cluster().ask(std::move(request));
-    if (is_unchanged && !order.prunes && answer && answer.value().has_error())
+    if (removes && answer
+        && answer.value().error().code() == static_cast<uint32_t>(ec::conflict))
+      answer.value().mutable_error()->mutable_message()->append(
+        "; --no-prune keeps what has left the files");
+    if (is_unchanged && !removes && answer && answer.value().has_error())
       warn_of_unrecorded_origins(ctx, answer.value().error());
     else if (!ctx.take_reply(std::move(answer), reply, code))
       return code;
@@ -485,10 +497,10 @@ result<action> prepare_apply(const arguments& args) {
   order.prints_json = args.has("json");
   if (order.prints_json && args.has("check"))
     return usage_error("--json needs a cluster; --diff --json changes nothing");
-  order.prunes = args.has("prune");
-  if (order.prunes && args.has("check"))
-    return usage_error(
-      "--prune needs a cluster; --diff --prune shows what it would remove");
+  order.prunes = !args.has("no-prune");
+  order.is_prune_explicit = args.has("prune");
+  if (order.is_prune_explicit && !order.prunes)
+    return usage_error("--prune does not work with --no-prune");
   auto& flows = order.flow_files;
   auto& others = order.other_files;
   for (auto& file : args.words) {
@@ -502,7 +514,7 @@ result<action> prepare_apply(const arguments& args) {
       if (!okay)
         return okay.error();
     auto id = id_of_file(file);
-    if (id == 0 && order.prunes)
+    if (id == 0 && order.is_prune_explicit)
       return usage_error(
         "--prune works only with files, not with standard input or a pipe");
     order.origins.add(file, id, change);
@@ -528,9 +540,10 @@ const command apply_command_info{
   .text
   = "The files are in TOML: see docs/reference/flows.md and triggers.md. A\n"
     "definition replaces an older one of the same name, but runs in progress\n"
-    "keep the definition that they started with. Either all files are\n"
-    "applied, or none. Input files are uploaded with the definitions; their\n"
-    "paths are relative to the folder of the TOML file.\n"
+    "keep the definition that they started with. A definition that has left\n"
+    "its file is removed. Either all files are applied, or none. Input files\n"
+    "are uploaded with the definitions; their paths are relative to the\n"
+    "folder of the TOML file.\n"
     "\n"
     "Example: coppice apply --check nightly.toml\n",
   .declare = declare_apply,

@@ -40,7 +40,8 @@ struct one_node {
   /// Defines flows and triggers.
   void apply(const std::string& text) {
     std::ofstream{path("definitions.toml")} << text;
-    CAF_REQUIRE_EQUAL(run({"apply", path("definitions.toml")}).code, 0);
+    CAF_REQUIRE_EQUAL(
+      run({"apply", "--no-prune", path("definitions.toml")}).code, 0);
   }
 
   std::string path(const std::string& file) const {

@@ -77,7 +77,7 @@ def check_hopeless(x):
 
 
 def check_prune(x):
-    """Apply names and prunes what has left a file, but not what has moved to another one or to standard input."""
+    """Apply removes what has left a file, but not what has moved to another one or to standard input."""
     def text_of(names):
         return "".join(f'[trigger."p/{y}"]\ncron = "0 2 1 1 *"\ncommand = "true"\n' for y in names)
 
@@ -89,12 +89,44 @@ def check_prune(x):
 
     x.start(x.manager)
     apply("one.toml", "abcd")
-    apply("two.toml", "b")
+    (x.top / "other").mkdir()
+    apply("other/one.toml", "b")
     subprocess.run([x.binary, "apply", "-", "--connect", x.manager.address], input=text_of("c"), text=True, check=True)
-    assert apply("./one.toml", "a", "--strict").count("is no longer in") == 1
+    assert apply("./one.toml", "a", "--strict", "--no-prune").count("is no longer in") == 1
     for options in ["--diff"], []:
-        assert "p/d is removed" in apply("one.toml", "a", "--prune", *options)
+        assert "p/d is removed" in apply("one.toml", "a", *options)
     assert [y for y in "abcd" if f"p/{y}" in x.ask("trigger", "list")] == list("abc")
+
+
+def check_backlog(x):
+    """The events of a pause outlast a kill and keep a rename from being applied, and each of them runs once."""
+    def apply(name):
+        (x.top / "shop.toml").write_text(f"""[trigger."p/{name}"]
+            on = "paid"
+            env = {{ N = "{{{{event.n}}}}" }}
+            script = "echo $N >>{x.top}/handled" """)
+        return x.run("apply", "shop.toml")
+
+    def emit(n):
+        x.ask("emit", "paid", "--data", f'{{"n": {n}}}')
+
+    x.start(x.manager, x.worker("w"))
+    apply("old")
+    x.ask("trigger", "pause", "p/old")
+    emit(0)
+    assert "1 event discarded" in x.ask("trigger", "pause", "--discard", "p/old")
+    emit(1)
+    x.manager.kill()
+    x.manager.start()
+    assert "would drop 1 event" in apply("new").stderr
+    x.ask("trigger", "resume", "p/old")
+    eventually((x.top / "handled").exists, "the run")
+    emit(2)
+    assert "p/old is removed" in apply("new").stdout
+    emit(3)
+    eventually(lambda: {"2", "3"} <= set((x.top / "handled").read_text().split()), "the runs")
+    assert sorted((x.top / "handled").read_text().split()) == ["1", "2", "3"]
+    assert len(x.ask("tasks", "--all", "--json").splitlines()) == 3
 
 
 def check_old_event(x):
@@ -128,7 +160,8 @@ def check_old_event(x):
 
 def run(args, folder):
     return run_checks(args.binary, folder,
-                      [check_empty_manager, check_other_task, check_hopeless, check_prune, check_old_event])
+                      [check_empty_manager, check_other_task, check_hopeless, check_prune, check_backlog,
+                       check_old_event])
 
 
 if __name__ == "__main__":
