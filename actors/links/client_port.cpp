@@ -191,10 +191,8 @@ void serve_client(caf::actor_system& sys, tls::link line,
   caf::io::scribe_ptr connection = caf::make_counted<guarded_scribe>(
     static_cast<caf::io::network::default_multiplexer&>(io.backend()),
     std::move(line), std::nullopt);
-  using pointer = caf::stateful_actor<client_port_state, caf::io::broker>*;
-  io.spawn_broker([=](pointer self) {
-    return client_port(self, connection, client, contacts);
-  });
+  io.spawn_broker(client_port, std::move(connection), client,
+                  std::move(contacts));
 }
 
 } // namespace coppice::net
