@@ -12,6 +12,7 @@
 #include "storage/consensus/founding.hpp"
 #include "storage/consensus/lost_data.hpp"
 #include "storage/consensus/membership.hpp"
+#include "storage/consensus/replaced_manager.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -53,13 +54,11 @@ void peer_links_state::add_peer(const std::string& whom,
                                 const host_port& address) {
   if (whom == options.node || peers.count(whom) != 0)
     return;
-  auto& to = peers[whom];
-  to.address = address;
-  if (options.node < whom) {
-    to.middleman = options.make_dialler();
-    middlemen->push_back(to.middleman);
+  peers[whom].address = address;
+  if (options.node < whom)
     self->send(self, atom::dial::value, whom);
-  }
+  else
+    dial_later(whom, options.retry_refused);
 }
 
 void peer_links_state::drop_peer(const std::string& whom) {
@@ -89,7 +88,7 @@ peer_links_state::on_hello(const proto::ManagerHello& x,
   if (from)
     wrong = learn(x, caf::actor_cast<directory_actor>(from), theirs);
   if (wrong) {
-    log::warn("{} refuses a manager: {}", name, wrong->message);
+    log_refusal("refuses a manager", *wrong);
     answer = {};
     set_error(*answer.mutable_error(), *wrong);
   }
@@ -102,7 +101,15 @@ peer_links_state::on_hello(const proto::ManagerHello& x,
 void peer_links_state::on_dial(const std::string& whom) {
   if (peers.count(whom) == 0 || peers.at(whom).directory)
     return;
+  if (options.node > whom && voters.empty())
+    return dial_later(whom, options.retry_refused);
+  if (options.node > whom && has_met_peer)
+    return;
   auto& to = peers.at(whom);
+  if (!to.middleman) {
+    to.middleman = options.make_dialler();
+    middlemen->push_back(to.middleman);
+  }
   auto failed
     = [this, whom](const caf::error&) { dial_later(whom, options.retry); };
   self
@@ -223,8 +230,7 @@ void peer_links_state::on_down(const caf::down_msg& x) {
       continue;
     log::info("{} lost the connection to manager {}", name, whom);
     disconnect(to);
-    if (to.middleman)
-      dial_later(whom, options.retry);
+    dial_later(whom, options.retry);
   }
 }
 
@@ -349,6 +355,9 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
                      "restored from a backup without the other: stop the wrong "
                      "one, and remove its data folder"};
   }
+  if (auto okay = check_succession(x, introduction(), hellos()); !okay)
+    return okay.error();
+  has_met_peer = true;
   if (!to.directory)
     log::info("{} is connected to manager {}", name, x.node());
   if (to.directory != from) {
@@ -446,29 +455,43 @@ void peer_links_state::introduce(const std::string& whom,
             wrong = *why;
         if (wrong.message.empty())
           return;
-        log::warn("{} cannot connect to manager {}: {}", name, whom,
-                  wrong.message);
-        refused(whom);
+        log_refusal("cannot connect to manager " + whom, wrong);
+        refused(whom, to, wrong);
       },
       [this, whom](const caf::error&) { dial_later(whom, options.retry); });
 }
 
-void peer_links_state::refused(const std::string& whom) {
+void peer_links_state::log_refusal(const std::string& prefix,
+                                   const error& why) {
+  if (why.code == ec::not_leader)
+    return;
+  if (why.code != ec::fenced && why.code != ec::overloaded)
+    log::warn("{} {}: {}", name, prefix, why.message);
+  else if (logged_refusals.insert(why.message).second)
+    log::warn("{}", why.message);
+}
+
+void peer_links_state::refused(const std::string& whom,
+                               const directory_actor& from, const error& why) {
   auto to = peers.find(whom);
-  if (to == peers.end())
+  // Another machine of that name may be connected, and must stay so.
+  if (to == peers.end()
+      || (to->second.directory && to->second.directory != from))
     return;
   // Do not retry with the next tick, which would fill both logs.
   if (to->second.directory)
     self->demonitor(to->second.directory.address());
   disconnect(to->second);
-  dial_later(whom, options.retry_refused);
+  auto will_pass = why.code == ec::not_leader || why.code == ec::overloaded;
+  dial_later(whom, will_pass ? options.retry : options.retry_refused);
 }
 
 void peer_links_state::dial_later(const std::string& whom,
                                   std::chrono::milliseconds pause) {
-  auto to = peers.find(whom);
-  if (to != peers.end() && to->second.middleman)
+  if (options.node < whom)
     self->delayed_send(self, pause, atom::dial::value, whom);
+  else if (!has_met_peer)
+    self->delayed_send(self, options.retry_refused, atom::dial::value, whom);
 }
 
 void peer_links_state::try_found() {

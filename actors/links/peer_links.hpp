@@ -21,6 +21,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -79,12 +80,14 @@ struct peer_links_options {
 
 /// The state of PEER_LINKS. Of two managers, the one with the lower name dials,
 /// because two connections between the same nodes would disturb each other.
+/// Only a manager that nobody has dialled since its start also tries the
+/// others: it may have been replaced, and would never learn that.
 struct peer_links_state {
   // -- member types -----------------------------------------------------------
 
   struct peer {
     host_port address;
-    /// Set only if this manager dials.
+    /// Set only if this manager dials, or has done so.
     caf::io::middleman_actor middleman;
     /// Last introduction of the peer; `nullopt` while it is not connected.
     std::optional<proto::ManagerHello> hello;
@@ -168,8 +171,14 @@ struct peer_links_state {
 
   void introduce_to_all();
 
-  /// Disconnects from *name* after a refusal, and dials it again later.
-  void refused(const std::string& name);
+  /// Disconnects from *name* after a refusal by or of *from*, and dials it
+  /// again later.
+  void refused(const std::string& name, const directory_actor& from,
+               const error& why);
+
+  /// Logs a refusal, after *prefix*. One that is about the succession of a
+  /// manager is logged once.
+  void log_refusal(const std::string& prefix, const error& why);
 
   void introduce(const std::string& name, const directory_actor& to);
 
@@ -238,6 +247,11 @@ struct peer_links_state {
   std::map<std::string, leader_address> told;
 
   std::vector<caf::typed_response_promise<founding>> waiting;
+
+  /// Whether any manager has been connected since the start.
+  bool has_met_peer = false;
+
+  std::set<std::string> logged_refusals;
 };
 
 /// Connects a manager to the others, introduces them to each other, and

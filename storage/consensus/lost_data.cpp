@@ -35,12 +35,6 @@ classify_managers(const proto::ManagerHello& witness,
   return out;
 }
 
-/// Returns whether a manager that reports no voters really has no state, as
-/// opposed to still starting or being too old a version to report them.
-bool has_no_state(const proto::ManagerHello& x) {
-  return x.blank() || (!x.groups().empty() && !x.has_lineage());
-}
-
 std::string list_managers(const std::vector<std::string>& names,
                           const char* before_last) {
   std::string out;
@@ -66,6 +60,10 @@ std::string describe_loss(const manager_census& x) {
 }
 
 } // namespace
+
+bool has_no_state(const proto::ManagerHello& x) {
+  return x.blank() || (!x.groups().empty() && !x.has_lineage());
+}
 
 std::string explain_lost_data(std::vector<proto::ManagerHello> managers) {
   // A manager that is catching up sees the voters of any earlier time.

@@ -10,6 +10,10 @@
 
 namespace coppice {
 
+/// Returns whether a manager that reports no voters really has no state, as
+/// opposed to still starting or being too old a version to report them.
+bool has_no_state(const proto::ManagerHello& x);
+
 /// Finds out whether so many managers have come back with empty data folders
 /// that the others can never elect a leader.
 /// @param managers Hellos of the connected managers, this one included.
