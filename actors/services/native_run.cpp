@@ -98,8 +98,11 @@ void native_run_state::on_loaded(result<journal_loader::loaded> x) {
     return;
   if (!x)
     return on_trouble(x.error());
-  core.emplace(std::move(x.value().service), x.value().through,
-               limits_of(options.start.spec), clock::now());
+  auto limits = limits_of(options.start.spec);
+  if (options.start.lease)
+    limits.stale_after.reset();
+  core.emplace(std::move(x.value().service), x.value().through, limits,
+               clock::now());
   core->remember(x.value().ids);
   local_service place_here;
   place_here.epoch = options.start.epoch;

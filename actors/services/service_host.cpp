@@ -29,6 +29,10 @@ using ms = std::chrono::milliseconds;
 /// Longest lease that is accepted, whatever a manager says.
 constexpr ms longest_lease = std::chrono::hours{24};
 
+/// An answer proves ownership as of its poll, so a native instance's proof is
+/// up to two polls old. That must stay well below `native_limits::stale_after`.
+constexpr ms native_poll_wait{400};
+
 bool is_end(proto::ServiceStatus x) {
   return x == proto::SERVICE_STOPPED || x == proto::SERVICE_FAILED;
 }
@@ -55,7 +59,7 @@ void service_host_state::poll() {
   proto::Request request;
   auto& x = *request.mutable_services();
   x.set_known(rows.version());
-  x.set_wait_ms(stopping ? 0 : options.wait.count());
+  x.set_wait_ms(stopping ? 0 : poll_wait().count());
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
   x.set_own_machine_only(own_machine_only);
@@ -73,6 +77,13 @@ void service_host_state::poll() {
           [this, mark](const caf::error& why) {
             on_rows(mark, refusal(to_error(lost_read(why))));
           });
+}
+
+ms service_host_state::poll_wait() const {
+  auto needs_proof = std::ranges::any_of(all, [](auto& x) {
+    return !x.second.lease && !x.second.native.calls.expired();
+  });
+  return needs_proof ? std::min(options.wait, native_poll_wait) : options.wait;
 }
 
 std::chrono::nanoseconds service_host_state::now() const {
@@ -98,7 +109,7 @@ void service_host_state::on_rows(const question_mark& question,
   if (question.number != last_question)
     return; // News of an instance has already asked.
   // If the cluster answered early with nothing new, pauses before asking again.
-  auto has_waited = is_new || now() - question.asked >= options.wait / 2;
+  auto has_waited = is_new || now() - question.asked >= poll_wait() / 2;
   if (has_waited && !stopping)
     poll();
   else

@@ -178,6 +178,9 @@ struct service_host_state {
 
   void poll();
 
+  /// Returns how long the cluster may hold a poll.
+  std::chrono::milliseconds poll_wait() const;
+
   void on_tick();
 
   void on_down(const caf::down_msg& x);

@@ -65,6 +65,14 @@ proto::ServiceAnswer say_why(uint32_t status, const std::string& why) {
   return result;
 }
 
+/// Returns whether the query of *target* has `stale=true`.
+bool allows_stale(const std::string& target) {
+  auto mark = target.find('?');
+  return mark != std::string::npos
+         && ('&' + target.substr(mark + 1) + '&').find("&stale=true&")
+              != std::string::npos;
+}
+
 size_t bytes_of(const service_effect& x) {
   auto result = x.reply.body.size();
   for (auto& [name, value] : x.reply.headers)
@@ -146,11 +154,13 @@ void native_core::handle(uint64_t ticket, const proto::ServiceCall& x,
   service_effect effect;
   auto thrown = caught([&] { effect = service_->handle(to_request(x)); });
   if (thrown)
-    return add_read(ticket, say_why(500, *thrown), now);
+    return add_read(ticket, x, say_why(500, *thrown), now);
   if (auto* wrong = wrong_with(effect))
-    return add_read(ticket, say_why(500, wrong), now);
+    return add_read(ticket, x, say_why(500, wrong), now);
   if (effect.events.empty())
-    return add_read(ticket, to_answer(std::move(effect.reply)), now);
+    return add_read(ticket, x, to_answer(std::move(effect.reply)), now);
+  if (!limits_.reply_when_durable && may_be_stale(now))
+    return refuse_as_stale(ticket, now);
   if (queue_.size() >= limits_.requests || queue_bytes_ >= limits_.bytes)
     return refuse(ticket, service_refusal::not_ready);
   add_effect(ticket, x, fingerprint, std::move(effect), now);
@@ -207,10 +217,29 @@ void native_core::add_effect(uint64_t ticket, const proto::ServiceCall& x,
     say(ticket, next.reply);
 }
 
-void native_core::add_read(uint64_t ticket, proto::ServiceAnswer reply,
-                           clock::time_point now) {
+bool native_core::may_be_stale(clock::time_point now) const {
+  return limits_.stale_after && now - confirmed_ > *limits_.stale_after;
+}
+
+void native_core::refuse_as_stale(uint64_t ticket, clock::time_point now) {
+  refusing_since_ = refusing_since_.value_or(now);
+  if (now - *refusing_since_ < limits_.stale_patience)
+    return refuse(ticket, service_refusal::not_ready);
+  auto answer = say_why(
+    503, "the service's node reaches no leader, so its state may be out of "
+         "date; to read it anyway, add stale=true to the query");
+  auto& retry = *answer.add_headers();
+  retry.set_name("retry-after");
+  retry.set_value("1");
+  say(ticket, std::move(answer));
+}
+
+void native_core::add_read(uint64_t ticket, const proto::ServiceCall& x,
+                           proto::ServiceAnswer reply, clock::time_point now) {
   if (queue_.empty() || !limits_.reply_when_durable) {
-    if (now - confirmed_ > limits_.stale_after) {
+    if (may_be_stale(now)) {
+      if (!allows_stale(x.target()))
+        return refuse_as_stale(ticket, now);
       auto& mark = *reply.add_headers();
       mark.set_name("warning");
       mark.set_value("110 coppice \"Response is Stale\"");
@@ -318,7 +347,10 @@ void native_core::lookup_failed(uint64_t sequence) {
 }
 
 void native_core::confirmed(clock::time_point at) {
-  confirmed_ = std::max(confirmed_, at);
+  if (at <= confirmed_)
+    return;
+  confirmed_ = at;
+  refusing_since_.reset();
 }
 
 void native_core::end() {

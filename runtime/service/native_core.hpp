@@ -41,9 +41,13 @@ struct native_limits {
   size_t append_items = 1'000;
   size_t append_bytes = size_t{512} << 10;
 
-  /// Without proof of ownership for this long, the instance marks answers that
-  /// change nothing as stale.
-  ms stale_after{5'000};
+  /// Without proof of ownership for this long, the instance may have been
+  /// replaced: it is less than the default time until a silent node is down.
+  /// Absent if a lease rules that out.
+  std::optional<ms> stale_after = ms{2'000};
+
+  /// How long gateways are told to retry after that, before requests fail.
+  ms stale_patience{3'000};
 };
 
 /// One instance of a native service between its recovery and its end. Handles
@@ -175,8 +179,13 @@ private:
                   uint64_t fingerprint, service_effect effect,
                   clock::time_point now);
 
-  void add_read(uint64_t ticket, proto::ServiceAnswer reply,
-                clock::time_point now);
+  void add_read(uint64_t ticket, const proto::ServiceCall& x,
+                proto::ServiceAnswer reply, clock::time_point now);
+
+  /// Returns whether another instance may have changed the state.
+  bool may_be_stale(clock::time_point now) const;
+
+  void refuse_as_stale(uint64_t ticket, clock::time_point now);
 
   /// Returns whether an append is due.
   bool is_due(clock::time_point now, bool all) const;
@@ -231,6 +240,8 @@ private:
   /// With capture intervals: last item handled by the end of the latest one.
   uint64_t captured_ = 0;
   clock::time_point confirmed_{};
+  /// When a request was first refused as stale since that confirmation.
+  std::optional<clock::time_point> refusing_since_;
   /// When the append in flight was handed out.
   clock::time_point sent_{};
 

@@ -212,17 +212,40 @@ CAF_TEST(what waits is bounded) {
   CAF_CHECK_EQUAL(x.said(1), "nothing");
 }
 
-CAF_TEST(without a sign of being the owner answers are marked as stale) {
-  core.handle(1, get("r"), now);
-  auto fresh = core.take_answers();
-  CAF_CHECK_EQUAL(fresh[0].what.answer->headers_size(), 0);
-  core.handle(2, get("r"), now + 6s);
-  auto old = core.take_answers();
-  CAF_REQUIRE_EQUAL(old[0].what.answer->headers_size(), 1);
-  CAF_CHECK_EQUAL(old[0].what.answer->headers(0).name(), "warning");
-  core.confirmed(now + 6s);
-  core.handle(3, get("r"), now + 7s);
-  CAF_CHECK_EQUAL(core.take_answers()[0].what.answer->headers_size(), 0);
+CAF_TEST(without a sign of being the owner a read is retried and then fails) {
+  core.handle(1, get("r"), now + 2s);
+  CAF_CHECK_EQUAL(said(1), "200 0");
+  core.handle(2, get("r"), now + 1min);
+  CAF_CHECK_EQUAL(said(2), "not ready");
+  core.handle(3, get("r"), now + 1min + 3s);
+  CAF_CHECK(said(3).starts_with("503 "));
+  core.confirmed(now + 2min);
+  core.handle(4, get("r"), now + 2min);
+  CAF_CHECK_EQUAL(said(4), "200 0");
+  core.handle(5, get("r"), now + 3min);
+  CAF_CHECK_EQUAL(said(5), "not ready");
+}
+
+CAF_TEST(a read that may be stale is marked if the caller allows it) {
+  auto call = get("r");
+  for (auto* target : {"/?stale=false", "/?is_stale=true", "/&stale=true"}) {
+    call.set_target(target);
+    core.handle(1, call, now + 1min);
+    CAF_CHECK(!core.take_answers().at(0).what.answer);
+  }
+  call.set_target("/?a=1&stale=true");
+  core.handle(2, call, now + 1min);
+  auto answer
+    = core.take_answers().at(0).what.answer.value_or(proto::ServiceAnswer{});
+  CAF_REQUIRE_EQUAL(answer.headers_size(), 1);
+  CAF_CHECK_EQUAL(answer.headers(0).name(), "warning");
+}
+
+CAF_TEST(with intervals a change needs a sign of being the owner) {
+  fixture x{at_intervals()};
+  x.core.handle(1, post("a", "1"), x.now + 1min);
+  CAF_CHECK_EQUAL(x.said(1), "not ready");
+  CAF_CHECK(x.core.is_idle());
 }
 
 CAF_TEST(a sign of being the owner is as old as the question) {
@@ -233,7 +256,7 @@ CAF_TEST(a sign of being the owner is as old as the question) {
   core.confirmed(now - 1s);
   core.take_answers();
   core.handle(2, get("r"), now + 1h);
-  CAF_CHECK_EQUAL(core.take_answers()[0].what.answer->headers_size(), 1);
+  CAF_CHECK_EQUAL(said(2), "not ready");
 }
 
 CAF_TEST(an id is forgotten after its window) {
