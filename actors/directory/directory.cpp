@@ -17,6 +17,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <memory>
 #include <utility>
 
 namespace coppice {
@@ -71,9 +72,12 @@ caf::result<proto::Reply> directory_state::on_request(proto::Request& x) {
   // Whether the client is connected to this actor. Another manager would have
   // set the request's group, and a CLIENT_PORT its role.
   auto is_direct = x.group().empty() && x.role() == proto::TOKEN_ROLE_UNKNOWN;
-  auto answer = [this, promise, is_direct,
+  std::shared_ptr<proto::KnownAddresses> known{x.release_known_addresses()};
+  auto answer = [this, promise, is_direct, known,
                  is_stale = x.stale()](proto::Reply& reply) mutable {
     mark_incomplete(reply, is_stale);
+    if (known && !is_stale)
+      add_addresses(*known, reply);
     if (reply.has_stop() && is_direct)
       reply.mutable_stop()->set_is_forwarded(reply.stop().node()
                                              != options.node);

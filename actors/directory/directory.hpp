@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "actors/directory/address_book.hpp"
 #include "actors/directory/lead_info.hpp"
 #include "actors/links/peer_links.hpp"
 #include "actors/observed.hpp"
@@ -396,6 +397,9 @@ struct directory_state {
                  const std::function<const proto::Error*(const proto::Outcome&,
                                                          proto::Reply&)>& read);
 
+  /// Adds the cluster's addresses to a reply, if its client has other ones.
+  void add_addresses(const proto::KnownAddresses& known, proto::Reply& x);
+
   /// Returns the leaders of the groups.
   proto::Reply shards() const;
 
@@ -561,6 +565,8 @@ struct directory_state {
   cluster_identity identity;
 
   request_copies copies;
+
+  address_book addresses;
 };
 
 /// Answers requests at the node port, or says who does.

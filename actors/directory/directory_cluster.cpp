@@ -224,6 +224,22 @@ proto::Reply directory_state::backup_groups() const {
   return reply;
 }
 
+void directory_state::add_addresses(const proto::KnownAddresses& known,
+                                    proto::Reply& x) {
+  auto own = leads.find(cluster_group);
+  if (x.has_error() || own == leads.end() || !own->second.store)
+    return;
+  auto now = self->clock().now();
+  auto read = [&](const table_view& view, uint64_t index) {
+    addresses.read(view, index, now);
+  };
+  if (addresses.is_due(now) && !own->second.store->read(read))
+    return;
+  if (auto update = addresses.update_for(known, options.node);
+      update && knows_cluster_leader() && !is_cut_off())
+    *x.mutable_addresses() = std::move(*update);
+}
+
 proto::Reply directory_state::shards() const {
   std::string address;
   read_cluster([&](const table_view& view) {

@@ -4,6 +4,7 @@
 #include "apps/client/client.hpp"
 
 #include "apps/client/client_dial.hpp"
+#include "apps/client/profile.hpp"
 #include "config/node/values.hpp"
 #include "runtime/request/request_copies.hpp"
 
@@ -58,19 +59,26 @@ std::optional<error> passing_problem(const result<proto::Reply>& x,
   return passing_refusal(x.value(), request);
 }
 
+std::string own_host_name() {
+  char host[256] = {};
+  ::gethostname(host, sizeof(host) - 1);
+  return host;
+}
+
 } // namespace
 
 std::string user_at_host() {
   auto* user = ::getpwuid(::geteuid());
-  char host[256] = {};
-  ::gethostname(host, sizeof(host) - 1);
   return (user ? std::string{user->pw_name} : std::to_string(::geteuid())) + '@'
-         + host;
+         + own_host_name();
 }
 
 class client::call {
 public:
   proto::Request request;
+
+  /// The caller has asked for the addresses, even if they are known.
+  bool wants_addresses = false;
 
   /// It was sent at least once.
   bool sent = false;
@@ -114,6 +122,8 @@ struct client::impl {
     if (!found)
       return found.error();
     link = std::move(found.value());
+    if (link->is_secure() && !announced)
+      announced = load_announced(options.credential);
     return ok();
   }
 
@@ -137,8 +147,26 @@ struct client::impl {
 
   void send(call& x) {
     number_copy(x.request);
+    if (announced && link->is_secure()) {
+      auto& known = *x.request.mutable_known_addresses();
+      known.set_digest(x.wants_addresses ? 0 : announced->digest());
+      known.set_host(host);
+    }
     x.answer = link->send(x.request);
     x.sent = true;
+  }
+
+  /// Saves the addresses that came with a reply.
+  void note_addresses(const proto::ClusterAddresses& x) {
+    if (!announced || !link->is_secure() || !may_replace(*announced, x))
+      return;
+    announced = x;
+    update_profile(options.credential, x);
+    for (auto& text : x.managers())
+      if (auto at = parse_host_port(text);
+          options.adds_managers && at && at.value() != options.address
+          && std::ranges::count(options.others, at.value()) == 0)
+        options.others.push_back(at.value());
   }
 
   bool waits_long() const {
@@ -225,6 +253,8 @@ struct client::impl {
       return reply.error();
     }
     note_awaited(reply.value());
+    if (reply.value().has_addresses())
+      note_addresses(reply.value().addresses());
     if (auto problem = passing_problem(reply, x.request))
       follow(*problem);
     else
@@ -263,6 +293,9 @@ struct client::impl {
   int long_waits = 0;
   /// The id of a task that they wait for, and when it was submitted.
   std::optional<std::pair<std::string, int64_t>> awaited;
+  /// What the cluster has last announced; absent until a connection has TLS.
+  std::optional<proto::ClusterAddresses> announced;
+  std::string host = own_host_name();
   trouble_listener on_trouble;
   std::optional<time_point> first_try;
   /// Somebody has answered at least once.
@@ -324,6 +357,7 @@ client::call_ptr client::begin(proto::Request request) {
   auto x = std::make_shared<call>();
   request.set_by(impl_->options.by);
   request.set_task_token(impl_->options.task_token);
+  x->wants_addresses = request.has_known_addresses();
   x->request = std::move(request);
   if (impl_->connected)
     impl_->send(*x);

@@ -60,6 +60,9 @@ struct client_options {
   /// Replaces *persistence* in a `long_wait`: enough for a machine to reboot.
   /// Absent if the user has set the patience.
   std::optional<ms> wait_persistence = std::chrono::minutes{15};
+
+  /// Whether to add the managers that the cluster announces to *others*.
+  bool adds_managers = false;
 };
 
 /// Sends requests to a manager, and turns to another one if that finds no
@@ -67,6 +70,7 @@ struct client_options {
 ///
 /// Retries a request if the connection is lost, or if the node does not lead or
 /// is overloaded, unless a repetition could do harm: see `is_repeatable`.
+/// Keeps the addresses in the profile beside its credential up to date.
 class client {
 public:
   // -- member types -----------------------------------------------------------

@@ -35,6 +35,12 @@ public:
   /// Sends a request. The caller may stop waiting for the answer at any time.
   std::future<result<proto::Reply>> send(const proto::Request& x);
 
+  /// Returns whether the node has proven that it belongs to the cluster of the
+  /// client's credential.
+  bool is_secure() const noexcept {
+    return line_.io.is_secure();
+  }
+
 private:
   client_link(tls::link line, std::unique_ptr<link_codec> codec,
               std::string address);

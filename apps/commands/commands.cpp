@@ -121,6 +121,8 @@ error unknown_command(const std::string& name) {
   return usage_error(text);
 }
 
+constexpr auto profile_source = "the profile beside the credential";
+
 /// Returns what names the managers, and their addresses.
 std::pair<std::string, std::string>
 named_managers(const arguments& args, const proto::ClientProfile& profile) {
@@ -135,9 +137,8 @@ named_managers(const arguments& args, const proto::ClientProfile& profile) {
       for (auto& x : saved.value())
         if (std::ranges::count(all, to_string(x.address)) == 0)
           all.push_back(to_string(x.address));
-  return {"the profile beside the credential",
-          all.empty() ? to_string(client_options{}.address)
-                      : boost::algorithm::join(all, ",")};
+  return {profile_source, all.empty() ? to_string(client_options{}.address)
+                                      : boost::algorithm::join(all, ",")};
 }
 
 result<> read_connection(const arguments& args, client_options& result) {
@@ -147,6 +148,7 @@ result<> read_connection(const arguments& args, client_options& result) {
     return profile.error();
   result.product = profile.value().product();
   auto [source, text] = named_managers(args, profile.value());
+  result.adds_managers = source == profile_source;
   // The token of an attempt goes only to the address that came with it.
   if (auto* own = std::getenv("COPPICE_TASK_ADDRESS"); own && own == text)
     if (auto* token = std::getenv("COPPICE_TASK_TOKEN"))

@@ -4,6 +4,7 @@
 #include "apps/commands/cluster/login.hpp"
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/complete_nodes.hpp"
 #include "apps/client/profile.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/state_folder.hpp"
@@ -45,11 +46,19 @@ public:
 
   bool find_nodes() {
     proto::Request request;
-    request.mutable_nodes();
+    request.mutable_nodes()->set_part(proto::NodesRequest::LIST);
+    request.mutable_known_addresses();
     return ctx_.ask(std::move(request), nodes_, code);
   }
 
   bool refresh_profile() {
+    // An old copy of the list must not replace the saved addresses.
+    if (is_incomplete(nodes_)
+        && !ctx_.take_reply(ask_complete_nodes(ctx_.cluster(),
+                                               ctx_.connection().persistence,
+                                               proto::NodesRequest::LIST),
+                            nodes_, code))
+      return false;
     auto& file = ctx_.connection().credential;
     auto loaded = load_profile(file);
     if (!loaded)
@@ -60,13 +69,20 @@ public:
     // here.
     x.add_managers(to_string(ctx_.connection().address));
     auto of_manager = [](auto& y) { return y.manager() ? y.address() : ""; };
-    for (auto& address : usable_addresses(nodes_.nodes(), of_manager))
+    auto managers = usable_addresses(nodes_.nodes(), of_manager);
+    for (auto& address : managers)
       if (address != x.managers(0))
         x.add_managers(address);
     auto urls = usable_addresses(nodes_.nodes(), &proto::Node::api_url);
     x.mutable_urls()->Assign(urls.begin(), urls.end());
     auto is_signed_in = urls.empty() || sign_in(false, *x.mutable_token());
-    auto saved = save_profile(file, x);
+    // The list may have removed managers. Without a digest, the next command
+    // drops them.
+    auto announced = nodes_.addresses();
+    announced.clear_digest();
+    announced.mutable_managers()->Assign(managers.begin(), managers.end());
+    *announced.mutable_urls() = x.urls();
+    auto saved = save_profile(file, x, announced);
     return saved ? is_signed_in : fail(saved.error().message, exit_code::usage);
   }
 

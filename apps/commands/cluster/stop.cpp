@@ -51,6 +51,7 @@ client_options polling_options(const client& cluster, bool is_forwarded) {
   if (!is_forwarded)
     x.others.clear();
   std::erase(x.others, x.address);
+  x.adds_managers = false;
   // Do not wait long for a manager that is stopping.
   x.persistence = milliseconds{500};
   x.patience = is_forwarded ? longest_stop : x.persistence;

@@ -14,6 +14,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ._addresses import AddressKeeper
 from ._errors import Refused, Unavailable
 from ._gateways import Gateways, read_urls, target
 from ._options import CommandOptions, TaskOptions, command_spec, kind_spec, words
@@ -48,6 +49,7 @@ class Client:
 
     def __init__(self, url: str | Sequence[str] | None = None, *, token: str | None = None, ca: AnyPath | None = None,
                  patience: Time | None = None) -> None:
+        is_chosen = url is not None or bool(os.environ.get("COPPICE_URL"))
         if url is None:
             # If the user gives a token, do not send it to the task's gateways, which they did not choose.
             own = () if token or os.environ.get("COPPICE_TOKEN") else task_profile().urls
@@ -58,6 +60,8 @@ class Client:
         self._product = saved.product
         self._gateways = Gateways(url, token.strip(), ca or os.environ.get("COPPICE_CA") or None,
                                   None if patience is None else seconds(patience), saved.credential)
+        if saved.credential and saved != task_profile():
+            self._gateways.keeper = AddressKeeper(saved.credential, adds_gateways=not is_chosen)
 
     def run(self, argv: Iterable[Word], **options: Unpack[CommandOptions]) -> Task:
         """Submits a command and uploads its input files. Returns once the cluster has stored the task."""

@@ -24,6 +24,7 @@ from collections.abc import Callable, Iterator, Sequence
 from multiprocessing.reduction import ForkingPickler
 from typing import IO, Any
 
+from ._addresses import AddressKeeper
 from ._errors import Error, Refused, Unavailable
 from ._profile import profile_for, task_profile
 from ._values import AnyPath, Json, to_json
@@ -119,6 +120,8 @@ class Gateways:
         self.credential, self.login = credential, unverified_login()
         self.tls = read_trust(ca, credential) if any(x.startswith("https") for x in self.urls) else None
         self.current = 0
+        #: Set if the gateways are those of the user's profile.
+        self.keeper: AddressKeeper | None = None
         self.was_answered = self.has_reached_gateway = False
         self.idle: Idle = {}
         weakref.finalize(self, close_all, self.idle)
@@ -153,7 +156,8 @@ class Gateways:
     def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "", within: float | None = None,
               check: Callable[[], None] = lambda: None) -> None:
         """Writes the whole body of one response to *sink*. Retries if *check* raises Unavailable."""
-        headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(), **self.identity()}
+        headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(), **self.identity(),
+                   "Coppice-Known-Addresses": self.keeper and self.keeper.known()}
         send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
         began, pause = time.monotonic(), 0.01
         errors: dict[str, Unavailable] = {}
@@ -228,6 +232,9 @@ class Gateways:
                 if answer.status >= 300:
                     raise problem_of(answer, self.has_reached_gateway)
             copy_body(answer, sink)
+            if self.keeper and parts.scheme == "https" and (update := answer.getheader("Coppice-Addresses")):
+                # Other threads have indexes into the list, so it only grows.
+                self.urls += [x for x in self.keeper.learn(update) if x not in self.urls]
             if connection.sock:
                 on_error.pop_all()
                 idle.append(connection)
