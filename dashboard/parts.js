@@ -3,7 +3,7 @@
 
 // Components shared by several pages.
 import { html, useEffect, useLayoutEffect, useRef, useState } from './base.js';
-import { act, may, mayChange, newKey, notify, useLive } from './api.js';
+import { act, isStale, may, mayChange, newKey, notify, useLive } from './api.js';
 import { causeOf, date, day, hasEnded, minute, stateWord, took } from './words.js';
 
 /** @typedef {import('./words.js').Json} Json */
@@ -47,10 +47,10 @@ export const Done = ({ percent = 0, state, width }) => html`
   <span class="done" style=${width && { width }}><${Bar} percent=${percent} state=${state} />
     <span class="num">${Math.floor(percent)}%</span></span>`;
 
-/// Slots of a node that are taken.
+/// Slots of a node that are taken. Without a leader, that is unknown.
 export const Taken = ({ node }) => html`<span class="done" style=${{ width: '100px' }}>
   <${Bar} percent=${100 * (node.leased ?? 0) / (node.slots || 1)} label="slots in use" />
-  <span class="soft">${node.leased ?? 0}/${node.slots ?? 0}</span></span>`;
+  <span class="soft">${isStale() ? '?' : node.leased ?? 0}/${node.slots ?? 0}</span></span>`;
 
 /// A line without axes; plot.js has plots with axes.
 export function Spark({ values = [], limit = 0, label }) {

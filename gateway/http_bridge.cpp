@@ -8,32 +8,67 @@
 #include "gateway/http/problem.hpp"
 #include "runtime/access/client_rights.hpp"
 #include "runtime/json/encoding.hpp"
+#include "runtime/json/proto_json.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/text/task_token.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
 
 #include <algorithm>
 #include <atomic>
+#include <charconv>
+#include <optional>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-http::response with_incomplete(http::response x, const proto::Reply& reply) {
-  if (is_incomplete(reply))
+constexpr size_t max_host_bytes = 255;
+
+std::string why_incomplete(const proto::Reply& x) {
+  return x.has_incomplete() ? x.incomplete() : "a leader is missing";
+}
+
+/// Adds the headers for what a reply has beside its answer.
+http::response with_reply_headers(http::response x, const proto::Reply& reply) {
+  auto add = [&x](const char* name, const std::string& text) {
     x.headers.emplace_back(
-      "Coppice-Incomplete",
-      encode_for(destination::url, reply.has_incomplete()
-                                     ? reply.incomplete()
-                                     : "a leader is missing")
-        .value_or("unknown"));
+      name, encode_for(destination::url, text).value_or("unknown"));
+  };
+  if (is_incomplete(reply))
+    add("Coppice-Incomplete", why_incomplete(reply));
+  if (reply.has_addresses())
+    add("Coppice-Addresses", to_json(reply.addresses()));
   return x;
+}
+
+http::response answer_to(const api::call& x, const api::question& how,
+                         const proto::Reply& reply) {
+  if (reply.has_error() && !how.is_probe)
+    return http::problem(to_error(reply.error()));
+  if (is_incomplete(reply) && !how.is_probe && x.parameter("stale") != "true")
+    return http::problem(
+      {ec::not_leader, "the answer may be wrong, so it needs stale=true: "
+                         + why_incomplete(reply)});
+  return with_reply_headers(how.answer(x, reply), reply);
+}
+
+/// Reads the header Coppice-Known-Addresses, which is "DIGEST HOST".
+std::optional<proto::KnownAddresses> known_addresses_of(const api::call& x) {
+  auto text = http::find_header(x.headers, "coppice-known-addresses");
+  uint64_t digest = 0;
+  if (std::from_chars(text.begin(), text.end(), digest).ec != std::errc{})
+    return std::nullopt;
+  proto::KnownAddresses out;
+  out.set_digest(digest);
+  out.set_host(clean_utf8(text.substr(text.find(' ') + 1), max_host_bytes));
+  return out;
 }
 
 } // namespace
@@ -162,6 +197,8 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
     return respond(http::problem(request.error()));
   request.value().set_by(x->request.x.by);
   request.value().set_role(x->request.x.role);
+  if (auto known = known_addresses_of(x->request.x))
+    *request.value().mutable_known_addresses() = std::move(*known);
   request.value().set_from_task(x->request.x.from_task);
   std::function<void()> recall;
   if (how.recall)
@@ -173,10 +210,7 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
     longest = caf::duration{options.probe};
   ask(std::move(request.value()), longest,
       [x, how, respond](const proto::Reply& reply) {
-        if (reply.has_error() && !how.is_probe)
-          respond(http::problem(to_error(reply.error())));
-        else
-          respond(with_incomplete(how.answer(x->request.x, reply), reply));
+        respond(answer_to(x->request.x, how, reply));
       });
   if (!recall)
     return;
@@ -222,7 +256,8 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
   auto number = ++last_stream;
   streams.emplace(number,
                   streaming{std::move(opened.value()), x->reply, operation,
-                            x->request.x.by, x->request.x.role, x->may_go_on});
+                            x->request.x.by, x->request.x.role, x->may_go_on,
+                            known_addresses_of(x->request.x)});
   // The exchange ends with the stream, not with this message.
   x->reply = nullptr;
   advance(number);
@@ -232,6 +267,8 @@ void http_bridge_state::advance(uint64_t number) {
   auto request = streams.at(number).what->next();
   request.set_by(streams.at(number).by);
   request.set_role(streams.at(number).role);
+  if (auto& known = streams.at(number).known_addresses)
+    *request.mutable_known_addresses() = *known;
   // A submit may be large, and only long polls matter afterwards.
   auto poll = request.has_submit() ? proto::Request{} : request;
   ask(std::move(request), caf::infinite,
@@ -249,7 +286,8 @@ void http_bridge_state::on_part(uint64_t number, const proto::Reply& reply,
   auto step = stream->second.what->on_reply(reply);
   step.pause = std::max(step.pause, least_pause);
   if (step.head) {
-    step.head = with_incomplete(std::move(*step.head), reply);
+    step.head = with_reply_headers(std::move(*step.head), reply);
+    stream->second.known_addresses.reset();
     step.head->operation = stream->second.operation;
     if (!step.head->body.empty()) {
       to.respond(std::move(*step.head));

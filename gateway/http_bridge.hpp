@@ -22,6 +22,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <vector>
 
@@ -91,6 +92,8 @@ struct http_bridge_state {
     std::string by;
     proto::TokenRole role;
     std::function<bool()> may_go_on;
+    /// Set until the head is sent.
+    std::optional<proto::KnownAddresses> known_addresses;
   };
 
   // -- constructors, destructors, and assignment operators --------------------

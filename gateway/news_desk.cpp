@@ -7,6 +7,7 @@
 #include "gateway/api/handlers.hpp"
 #include "runtime/access/client_rights.hpp"
 #include "runtime/json/proto_json.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -105,6 +106,8 @@ void news_desk_state::begin_look() {
 void news_desk_state::ask_on() {
   for (auto& x : all->questions())
     ask(x, [this, x](auto& said) {
+      if (said.has_nodes())
+        are_nodes_stale = is_incomplete(said);
       all->take(x, said);
       ask_on();
     });
@@ -144,8 +147,12 @@ void news_desk_state::put_look() {
     *status.mutable_next() = next.next();
   board.put("status", to_json(status));
   board.put("shards", to_json(found.shards));
-  if (!found.nodes.nodes().empty())
-    board.put("nodes", to_json(calm(found.nodes)));
+  if (!found.nodes.nodes().empty()) {
+    board.put(are_nodes_stale ? "staleNodes" : "nodes",
+              to_json(calm(found.nodes)));
+    if (!are_nodes_stale)
+      board.put("staleNodes", "null");
+  }
   if (all->refusals().empty()) {
     proto::ServicesReply services;
     for (auto& x : found.services)

@@ -121,6 +121,9 @@ struct news_desk_state {
   /// Whether it looks at the cluster regularly.
   bool is_at_work = false;
 
+  /// Whether the last list of nodes was incomplete.
+  bool are_nodes_stale = false;
+
   std::map<uint64_t, reader> readers;
 
   uint64_t last_reader = 0;

@@ -71,7 +71,7 @@ def man_page(version, overview, commands):
 
 # -- completions ------------------------------------------------------------------
 
-NODES = "coppice nodes --json --patience=500ms 2>/dev/null | sed -n 's/.*\"name\":\"\\([^\"]*\\)\".*/\\1/p'"
+NODES = "coppice nodes --stale --json --patience=500ms 2>/dev/null | sed -n 's/.*\"name\":\"\\([^\"]*\\)\".*/\\1/p'"
 # The ids of the user's latest tasks, and those of their names that mean nothing to a shell: bash expands the words.
 TASKS = ("coppice tasks --mine --newest --limit=100 --json --patience=500ms 2>/dev/null"
          " | grep -Eo '[{,]\"(id|name)\":\"[[:alnum:]_./-]+\"' | cut -d'\"' -f4 | sort -u")

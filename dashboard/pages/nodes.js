@@ -3,7 +3,7 @@
 
 // Which machine is unwell, and what has been done about it?
 import { html } from '../base.js';
-import { askTasks, isMember, may, memoryOf, useLive, usePolled } from '../api.js';
+import { askTasks, isMember, isStale, may, memoryOf, useLive, usePolled } from '../api.js';
 import { Action, Ago, Bar, Empty, Mark, Section, Spark, State, Taken, Title } from '../parts.js';
 import { History } from '../plot.js';
 import { bytes, count, describeUsage, plural, processors, titleOf, took } from '../words.js';
@@ -58,7 +58,7 @@ function Row({ x, leads, withGpus }) {
 export const FleetRow = ({ x }) => html`<tr><td><a class="state" href="#/nodes?fleet=${x.name}">
     <${Mark} state=${x.healthy ? 'healthy' : 'left'} />fleet ${x.name}</a></td>
   <td class="soft" colspan="3">${plural(x.healthy ?? 0, 'node')}${x.gone ? `, ${count(x.gone)} gone` : ''},
-    ${' '}${count(x.resources?.promisedSlots ?? 0)} of ${plural(x.slots ?? 0, 'slot')} taken</td></tr>`;
+    ${' '}${isStale() ? '?' : count(x.resources?.promisedSlots ?? 0)} of ${plural(x.slots ?? 0, 'slot')} taken</td></tr>`;
 
 export function Nodes({ query }) {
   const live = useLive();

@@ -3,7 +3,7 @@
 
 // Is anything wrong, and what is going on?
 import { html } from '../base.js';
-import { askTasks, isMember, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
+import { askTasks, isMember, isStale, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
 import { Ago, Bars, Done, Empty, Mark, Section, Spark, Taken, Trouble } from '../parts.js';
 import { bytes, causeOf, clock, count, plural, titleOf, until } from '../words.js';
 import { eventText } from './events.js';
@@ -68,7 +68,7 @@ function Facts({ live }) {
   const more = work.some((x) => x.moreWait) ? '+' : '';
   return html`<section class="facts">
     <${Fact} name="Running" href="#/tasks?state=running" value=${count(sum('running'))}
-      of="${leased} of ${slots} slots in use" />
+      of="${isStale() ? '?' : leased} of ${slots} slots in use" />
     <${Fact} name="Waiting" href="#/tasks?state=waiting" value="${count(sum('waiting'))}${more}"
       of=${live.counts.sleeping && `${count(live.counts.sleeping)} until later`} />
     <${Fact} name="Ended in 24 hours" href="#/tasks" value=${count(sum('succeeded') + sum('failed') + sum('cancelled'))}

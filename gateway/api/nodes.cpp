@@ -19,7 +19,9 @@ namespace {
 
 // -- nodes --------------------------------------------------------------------
 
-result<proto::Request> ask_nodes(const call&) {
+result<proto::Request> ask_nodes(const call& x) {
+  if (auto stale = flag(x, "stale"); !stale)
+    return stale.error();
   proto::Request request;
   request.mutable_nodes();
   return request;
@@ -97,7 +99,9 @@ http::response answer_managers(const call&, const proto::Reply& x) {
   return json(x.managers());
 }
 
-result<proto::Request> ask_shards(const call&) {
+result<proto::Request> ask_shards(const call& x) {
+  if (auto stale = flag(x, "stale"); !stale)
+    return stale.error();
   proto::Request request;
   request.mutable_shards();
   return request;
@@ -161,7 +165,9 @@ void add_node_routes(std::vector<route>& xs) {
     xs.push_back({method, path, operation, {}, body_use::none, x});
   };
   add("GET", "/v1/nodes", "listNodes", {ask_nodes, answer_nodes});
+  xs.back().parameters = {{"stale"}};
   add("GET", "/v1/nodes/{node}", "getNode", {ask_nodes, answer_node});
+  xs.back().parameters = {{"stale"}};
   add("DELETE", "/v1/nodes/{node}", "forgetNode", {ask_forget, answer_forget});
   xs.back().least = proto::ADMIN;
   add("POST", "/v1/nodes/{node}/drain", "drainNode", {ask_drain, answer_drain});
@@ -173,6 +179,7 @@ void add_node_routes(std::vector<route>& xs) {
   add("GET", "/v1/nodes/{node}/tree", "getParts", {ask_tree, answer_tree});
   add("GET", "/v1/managers", "listManagers", {ask_managers, answer_managers});
   add("GET", "/v1/shards", "listShards", {ask_shards, answer_shards});
+  xs.back().parameters = {{"stale"}};
   add("GET", "/v1/events", "listEvents", {ask_events, answer_events});
   xs.back().parameters
     = {{"after"}, {"before"}, {"limit"}, {"kind", true}, {"node"}};

@@ -4,6 +4,8 @@
 #include "gateway/metrics/cluster_reading.hpp"
 
 #include "runtime/group_name.hpp"
+#include "runtime/health/node_overview.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -31,7 +33,9 @@ void cluster_reading::take(proto::Reply reply) {
       numbers_.groups = reply.shards();
       return queue_leader_queries(reply.shards());
     case proto::Reply::kNodes:
-      numbers_.nodes = std::move(*reply.mutable_nodes());
+      // The overview adds the fleets.
+      if (!is_incomplete(reply))
+        numbers_.nodes = node_overview(std::move(reply), {}).nodes();
       return;
     case proto::Reply::kCounts:
       numbers_.counts = std::move(*reply.mutable_counts());
@@ -62,7 +66,7 @@ void cluster_reading::queue_leader_queries(const proto::ShardsReply& x) {
                                    &proto::Shard::group);
   if (cluster == x.shards().end() || !is_led(*cluster))
     return;
-  next_.emplace_back().mutable_nodes();
+  next_.emplace_back().mutable_nodes()->set_part(proto::NodesRequest::LIST);
   next_.emplace_back().mutable_triggers();
   next_.emplace_back().mutable_services();
   // The counts are complete whatever the limit is.

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/cli/complete_nodes.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
 
@@ -13,23 +14,35 @@ namespace coppice {
 
 namespace {
 
+struct nodes_order {
+  bool json = false;
+  bool stale = false;
+  std::string fleet;
+};
+
 void declare_nodes(po::options_description& x) {
   x.add_options()("json", "print one JSON object per line")(
-    "fleet", text_value("NAME"), "list the nodes of this fleet");
+    "fleet", text_value("NAME"), "list the nodes of this fleet")(
+    "stale",
+    "without a leader, show the connected node's last copy of the list");
 }
 
-exit_code show_nodes(context& ctx, bool json, const std::string& fleet) {
+exit_code show_nodes(context& ctx, const nodes_order& what) {
+  auto& fleet = what.fleet;
   proto::Request request;
   request.mutable_nodes();
   proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
+  if (!ctx.take_reply(what.stale ? ctx.cluster().ask(std::move(request))
+                                 : ask_complete_nodes(
+                                   ctx.cluster(), ctx.connection().patience),
+                      reply, code))
     return code;
   if (!fleet.empty()
       && std::ranges::count(reply.nodes().fleets(), fleet, &proto::Fleet::name)
            == 0)
     ctx.complain("fleet " + fleet + " has no nodes");
-  if (json) {
+  if (what.json) {
     for (auto& x : reply.nodes().nodes())
       if (fleet.empty() || x.fleet() == fleet)
         ctx.out << to_json(x) << "\n";
@@ -44,8 +57,9 @@ exit_code show_nodes(context& ctx, bool json, const std::string& fleet) {
 result<action> prepare_nodes(const arguments& args) {
   if (auto okay = expect_words(args, 0, 0, ""); !okay)
     return okay.error();
-  return action{[json = args.has("json"), fleet = args.text("fleet")](
-                  context& ctx) { return show_nodes(ctx, json, fleet); }};
+  const nodes_order what{args.has("json"), args.has("stale"),
+                         args.text("fleet")};
+  return action{[what](context& ctx) { return show_nodes(ctx, what); }};
 }
 
 } // namespace
@@ -63,9 +77,8 @@ const command nodes_command_info{
     "GiB. GPUS shows allocated and total GPUs. FENCED counts results and\n"
     "checkpoints that were rejected because their attempt had been replaced.\n"
     "\n"
-    "Details on unhealthy nodes follow the list. If no manager answers, the\n"
-    "connected node shows its last copy of the list, and the age of that\n"
-    "copy.\n"
+    "Details on unhealthy nodes follow the list. While a leader is missing,\n"
+    "busy nodes would look idle, so the command fails without --stale.\n"
     "\n"
     "Example: coppice nodes --json\n",
   .declare = declare_nodes,

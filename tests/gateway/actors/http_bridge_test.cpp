@@ -240,6 +240,24 @@ CAF_TEST(a refusal is a problem) {
   CAF_CHECK_EQUAL(status(ask("GET", "/v1/tasks/1.1.1/explain")), 404u);
 }
 
+CAF_TEST(an answer that may be wrong needs stale) {
+  auto m = start_local();
+  proto::Reply reply;
+  reply.mutable_nodes()->add_nodes()->set_name("n1");
+  reply.set_incomplete("no leader");
+  m->says = {reply};
+  for (const std::string path : {"/v1/nodes", "/v1/nodes/n1", "/v1/shards"}) {
+    CAF_CHECK_EQUAL(status(ask("GET", path)), 503u);
+    CAF_CHECK_EQUAL(status(ask("GET", path + "?stale=false")), 503u);
+    CAF_CHECK_EQUAL(status(ask("GET", path + "?stale=yes")), 400u);
+    auto x = ask("GET", path + "?stale=true");
+    CAF_REQUIRE_EQUAL(status(x), 200u);
+    CAF_CHECK(x->answers[0].headers.back().first == "Coppice-Incomplete");
+  }
+  // The node may exist.
+  CAF_CHECK_EQUAL(status(ask("GET", "/v1/nodes/n2")), 503u);
+}
+
 CAF_TEST(a submit that is asked again has the same key) {
   auto m = start_local();
   proto::Reply accepted;

@@ -14,6 +14,7 @@ namespace {
 
 struct cluster {
   bool answers = true;
+  bool is_cut_off = false;
   int asked = 0;
 };
 
@@ -45,6 +46,7 @@ api_actor::behavior_type fake_cluster(api_actor::pointer,
         add_crashes(request.events(), *out.mutable_events());
       else
         out.mutable_managers();
+      out.set_is_cut_off(request.has_nodes() && x->is_cut_off);
       return out;
     },
   };
@@ -115,6 +117,18 @@ const auto always = [] { return true; };
 } // namespace
 
 CAF_TEST_FIXTURE_SCOPE(news_desk_tests, fixture)
+
+CAF_TEST(an incomplete list of nodes is a separate event) {
+  known->is_cut_off = true;
+  std::string text;
+  follow(text, always);
+  CAF_CHECK(text.find("event: staleNodes\ndata: {") != text.npos);
+  CAF_CHECK(text.find("event: nodes") == text.npos);
+  known->is_cut_off = false;
+  wait(text);
+  CAF_CHECK(text.find("event: staleNodes\ndata: null") != text.npos);
+  CAF_CHECK(text.find("event: nodes") != text.npos);
+}
 
 CAF_TEST(however many look the cluster is asked once) {
   std::string first;

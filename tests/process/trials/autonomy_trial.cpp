@@ -200,7 +200,8 @@ void autonomy::be_away() {
 }
 
 void autonomy::look_at(const test::real_node& worker) {
-  auto said = test::run_coppice({"nodes", "--connect", worker.address()});
+  auto said
+    = test::run_coppice({"nodes", "--stale", "--connect", worker.address()});
   ++questions_;
   auto who = worker.name() + " ";
   expect(said.code == 0, who + "does not list the nodes: " + said.err);
@@ -230,7 +231,9 @@ void autonomy::kill_one() {
   auto returned = test::eventually([&] {
     auto now = victim().node_pid();
     auto asked = [&] {
-      return test::run_coppice({"nodes", "--connect", victim().address()}).code;
+      return test::run_coppice(
+               {"nodes", "--stale", "--connect", victim().address()})
+        .code;
     };
     return now && now != former && asked() == 0;
   });

@@ -112,7 +112,7 @@ def silence(*place):
         eventually(lambda: "only if it asks" in x.ask("status"), "status explains", pause=0.2)
         x.ask("service", "apply", "--wait", "-", text=service + "labels = fleet=blue\n")
         x.first.kill()
-        assert set(x.rows("nodes", "-c", rows[busy.name]["address"])) == {"a", busy.name}
+        assert set(x.rows("nodes", "--stale", "-c", rows[busy.name]["address"])) == {"a", busy.name}
 
 
 def clones(*place):
