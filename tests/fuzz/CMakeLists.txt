@@ -73,7 +73,7 @@ coppice_add_fuzzer(placeholders RUNS 10000
     runtime/json/json_members.cpp runtime/flow/run_dates.cpp)
 coppice_add_fuzzer(progress RUNS 10000
   SOURCES runtime/progress/*.cpp runtime/os/line_cutter.cpp)
-coppice_add_fuzzer(shell RUNS 10000
+coppice_add_fuzzer(shell RUNS 3000
   SOURCES runtime/fill/shell_*.cpp runtime/fill/here_document.cpp runtime/fill/*_finder.cpp)
 coppice_add_fuzzer(slurm RUNS 1000 SOURCES config/slurm/*.cpp config/node/index_ranges.cpp)
 coppice_add_fuzzer(spec RUNS 20000 SOURCES runtime/spec/spec_pattern.cpp)

@@ -29,6 +29,10 @@ struct sample {
   std::string meant;
 };
 
+std::string in_backticks(const std::string& code) {
+  return '`' + with_backslashes(code, "\\`") + '`';
+}
+
 class script_generator {
 public:
   explicit script_generator(uint32_t seed) : rng_(seed) {
@@ -42,6 +46,12 @@ public:
                      ": $((1 << (2))) ${no-'}'} # {{item}} \"\n", "(:); ",
                      ": <<'N'\n'\"`\nN\n", "case a in a) ;; esac; "}),
                ""};
+    if (depth > 0 && rng_() % 6 == 0) {
+      auto x = commands(depth - 1);
+      // In `$(...)`, bash 5.2 loses a `;` that follows a here-document.
+      return {out.code + "v=" + in_backticks(x.code) + "\nprintf %s \"$v\"",
+              x.meant};
+    }
     if (rng_() % 4 > 0) {
       auto x = word(depth);
       // A value that is split would print more brackets.
@@ -91,10 +101,13 @@ private:
       auto quote = is_quoted ? pick({"", "\""}) : "";
       return {"${no:-" + quote + x.code + quote + " }", x.meant + ' '};
     }
-    auto x = commands(depth - 1);
-    if (choice == 3)
+    if (choice == 3) {
+      auto x = commands(depth - 1);
       return {"$( " + x.code + ")", x.meant};
-    return {'`' + with_backslashes(x.code, "\\`") + '`', x.meant};
+    }
+    // Bash misreads some `$(...)` in quoted backticks, even without values.
+    auto x = commands(0);
+    return {in_backticks(x.code), x.meant};
   }
 
   sample word(int depth) {
