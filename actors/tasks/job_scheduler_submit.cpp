@@ -218,6 +218,10 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
   // applied late still queues or leases its tasks.
   for (auto& x : parts) {
     auto n = static_cast<size_t>(x.command.submit().items_size());
+    auto has_dependencies = [](auto& y) { return y.dependencies_size() > 0; };
+    if (std::ranges::any_of(x.command.submit().items(), has_dependencies)
+        && expect_format(*store, safe_defaults_format))
+      x.command.mutable_submit()->set_keeps_dependencies(true);
     if (!batch->owner.empty())
       x.command.set_by(batch->owner);
     if (auto& from = batch->from_task)

@@ -7,6 +7,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -36,11 +37,14 @@ run_record to_record(const proto::TaskRow& x) {
           x.job().cancel_now()};
 }
 
-/// Returns whether any run or job that contains the task is paused.
-bool has_paused_ancestor(const table_view& view, task_id id,
-                         proto::TaskRow row) {
+bool holds_jobs(const proto::TaskRow& row) {
+  return row.paused() || holds_parts_back(row);
+}
+
+/// Returns whether any run that contains the task holds its jobs.
+bool has_held_ancestor(const table_view& view, task_id id, proto::TaskRow row) {
   while (auto above = get_parent(view, id, row)) {
-    if (above->paused())
+    if (holds_jobs(*above))
       return true;
     id = job_of(id, row);
     row = std::move(*above);
@@ -279,7 +283,7 @@ void run_planner::refresh(const table_view& view, const task_id& id,
     run.graph.reset();
     makers_.erase(id);
   }
-  run.is_held = run.row.paused() || has_paused_ancestor(view, id, run.row);
+  run.is_held = holds_jobs(run.row) || has_held_ancestor(view, id, run.row);
   if (!run.graph)
     return load(view, id, run);
   for (auto place : std::exchange(run.touched, {}))

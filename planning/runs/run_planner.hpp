@@ -157,7 +157,8 @@ private:
     start_deadline_state start = start_deadline_state::open;
     /// The current round ends without starting any job.
     bool is_dropped = false;
-    /// The run, or something that it is part of, is paused.
+    /// The run, or something that it is part of, is paused or waits for a
+    /// dependency.
     bool is_held = false;
     /// The run is for an event.
     bool has_event = false;

@@ -135,6 +135,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
                  "to retry a job without its checkpoint, name it as RUN/JOB"};
   proto::RetryCommand out;
   out.set_fresh(x.fresh());
+  out.set_takes_back_idle(get_format(view) >= safe_defaults_format);
   for (auto& text : x.ids()) {
     auto id = parse_task_id(text);
     if (!id)

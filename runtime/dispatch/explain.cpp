@@ -167,6 +167,8 @@ std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms,
     case proto::LEASED:
     case proto::RUNNING:
       explain_live(x, now_ms, is_preparing, out);
+      if (x.has_pieces() || x.has_jobs())
+        explain_dependencies(x, out);
       break;
     default:
       if (!has_ended(x.state())) {

@@ -46,7 +46,7 @@ void note_unmet_dependencies(const table_view& view, proto::CountsReply& out) {
   for (auto& x : get_all_dependencies(view, max_checked_dependencies)) {
     if (std::exchange(last, x.awaited) != x.awaited) {
       auto row = get_task(view, x.awaited);
-      is_over = !row || has_ended(row->state());
+      is_over = !row || (has_ended(row->state()) && !is_due_again(*row));
     }
     if (auto row = is_over ? get_task(view, x.waiting) : std::nullopt;
         row && !has_ended(row->state()))

@@ -209,8 +209,27 @@ void add_dependencies(const table_view& view, const task_id& id,
     x.set_needs(edge.needs);
     if (auto row = get_task(view, edge.awaited))
       x.set_state(row->state() == proto::LEASED ? proto::RUNNING
+                  : is_due_again(*row)          ? proto::WAITING
                                                 : row->state());
   }
+}
+
+/// Shows a part that is held back as waiting for the dependencies of its job or
+/// run, and as paused only if a user has paused it.
+void add_inherited_dependencies(const table_view& view, task_id id,
+                                proto::TaskRow row, proto::Task& out) {
+  auto is_paused = row.paused();
+  while (auto above = get_parent(view, id, row)) {
+    id = job_of(id, row);
+    row = std::move(*above);
+    is_paused = is_paused || row.paused();
+  }
+  if (!holds_parts_back(row))
+    return;
+  out.set_paused(is_paused);
+  if (out.reason() != proto::NEEDS_APPROVAL)
+    out.set_reason(proto::DEPENDENCIES);
+  add_dependencies(view, id, out);
 }
 
 /// Warns if the outputs were changed after the successful attempt had begun.
@@ -330,8 +349,10 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
   auto out = assemble(view, id, *row);
   if (row->in_run())
     run_jobs::describe(view, id, *row, memo, out);
-  if (out.reason() == proto::DEPENDENCIES)
+  if (row->has_dependencies() && !has_ended(row->state()))
     add_dependencies(view, id, out);
+  else if (row->parent() != 0 && row->due_ms() == never_due_ms)
+    add_inherited_dependencies(view, id, *row, out);
   spec_reader specs;
   if (!full) {
     if (out.name().empty())

@@ -3,6 +3,7 @@
 
 #include "storage/rows/dependency_rows.hpp"
 
+#include "runtime/task/task_state.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -16,8 +17,14 @@ std::string edge_prefix(task_list where, const task_id& first) {
   return to_bytes(static_cast<uint8_t>(where)) + to_bytes(first);
 }
 
+/// Returns whether the keys of a list begin with the task that waits.
+bool is_by_dependant(task_list where) {
+  return where == task_list::dependencies
+         || where == task_list::satisfied_dependencies;
+}
+
 std::string edge_key(task_list where, const dependency_edge& x) {
-  auto is_forward = where == task_list::dependencies;
+  auto is_forward = is_by_dependant(where);
   return edge_prefix(where, is_forward ? x.waiting : x.awaited)
          + to_bytes(is_forward ? x.awaited : x.waiting)
          + to_bytes(static_cast<uint8_t>(x.needs));
@@ -39,7 +46,7 @@ std::vector<dependency_edge> get_edges(const table_view& view, task_list where,
       dependency_edge{task_id_from_key(key.substr(1)),
                       task_id_from_key(key.substr(1 + task_key_size)),
                       static_cast<proto::RunIf>(key.back())});
-    if (where == task_list::dependants)
+    if (!is_by_dependant(where))
       std::swap(x.waiting, x.awaited);
     return out.size() < limit;
   });
@@ -78,6 +85,36 @@ std::vector<dependency_edge> get_dependants(const table_view& view,
 std::vector<dependency_edge> get_all_dependencies(const table_view& view,
                                                   size_t limit) {
   return get_edges(view, task_list::dependants, std::nullopt, limit);
+}
+
+bool is_due_again(const proto::TaskRow& row) {
+  return has_ended(row.state())
+         && (row.wish() != proto::NO_WISH
+             || row.reason() == proto::RETRY_REQUESTED);
+}
+
+// -- satisfied dependencies ---------------------------------------------------
+
+void put_satisfied_dependency(table_view& view, const dependency_edge& x) {
+  for (auto where :
+       {task_list::satisfied_dependencies, task_list::satisfied_dependants})
+    view.put(table::task_list, edge_key(where, x), {});
+}
+
+void erase_satisfied_dependency(table_view& view, const dependency_edge& x) {
+  for (auto where :
+       {task_list::satisfied_dependencies, task_list::satisfied_dependants})
+    view.erase(table::task_list, edge_key(where, x));
+}
+
+std::vector<dependency_edge>
+get_satisfied_dependencies(const table_view& view, const task_id& waiting) {
+  return get_edges(view, task_list::satisfied_dependencies, waiting, SIZE_MAX);
+}
+
+std::vector<dependency_edge> get_satisfied_dependants(const table_view& view,
+                                                      const task_id& awaited) {
+  return get_edges(view, task_list::satisfied_dependants, awaited, SIZE_MAX);
 }
 
 } // namespace coppice

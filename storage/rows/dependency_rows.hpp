@@ -3,14 +3,16 @@
 
 #pragma once
 
+#include "proto/command.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/task/task_id.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <vector>
 
-// Dependencies that are not satisfied yet. Each has two keys in the table
-// "task_list", so that both of its tasks can find it.
+// Each dependency has two keys in the table "task_list", so that both of its
+// tasks can find it. Functions are about unsatisfied ones, unless their names
+// say otherwise.
 
 namespace coppice {
 
@@ -39,5 +41,28 @@ std::vector<dependency_edge> get_dependants(const table_view& view,
 /// Returns up to *limit* dependencies, ordered by the tasks that they await.
 std::vector<dependency_edge> get_all_dependencies(const table_view& view,
                                                   size_t limit);
+
+/// Returns whether a task has ended, but a retry of its run will start it
+/// again.
+bool is_due_again(const proto::TaskRow& row);
+
+/// Returns whether the dependencies of a distributed job or a run keep its
+/// parts from starting.
+inline bool holds_parts_back(const proto::TaskRow& row) {
+  return row.has_dependencies() && row.keeps_dependencies()
+         && !row.cancel_requested();
+}
+
+// -- satisfied dependencies; see `TaskRow.keeps_dependencies` -----------------
+
+void put_satisfied_dependency(table_view& view, const dependency_edge& x);
+
+void erase_satisfied_dependency(table_view& view, const dependency_edge& x);
+
+std::vector<dependency_edge> get_satisfied_dependencies(const table_view& view,
+                                                        const task_id& waiting);
+
+std::vector<dependency_edge> get_satisfied_dependants(const table_view& view,
+                                                      const task_id& awaited);
 
 } // namespace coppice

@@ -300,9 +300,11 @@ enum class task_list : uint8_t {
   unindexed = 12,
   /// Tasks with `notify` whose end has not become an event yet.
   unannounced = 13,
-  /// These two have longer keys; see dependency_rows.hpp.
+  /// These four have longer keys; see dependency_rows.hpp.
   dependencies = 14,
   dependants = 15,
+  satisfied_dependencies = 16,
+  satisfied_dependants = 17,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);

@@ -106,7 +106,7 @@ void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
     auto parent = job_of(id, *row);
     if (job->in_run() && has_ended(job->state())) {
       // Its run must start again too, and decides that the job goes on.
-      job->set_wish(proto::GO_ON);
+      request_rerun(ctx, parent, *job, proto::GO_ON);
       begin_next_round(ctx, job_of(parent, *job), false);
       return;
     }
@@ -292,6 +292,7 @@ void apply_cancel(context ctx, const proto::CancelCommand& command,
 
 void apply_retry(context ctx, const proto::RetryCommand& command,
                  proto::RetryOutcome& outcome) {
+  ctx.effects.takes_back_idle = command.takes_back_idle();
   for (auto& id : command.ids()) {
     auto& out = *outcome.add_items();
     if (!command.spec().empty() && command.ids_size() == 1)

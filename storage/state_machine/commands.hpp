@@ -58,6 +58,9 @@ struct side_effects {
   std::optional<std::string> by{};
   /// Whether any task of the shard waits for another, once that has been read.
   std::optional<bool> has_dependencies{};
+
+  /// See `RetryCommand`.
+  bool takes_back_idle = false;
 };
 
 /// What a command is applied to.
@@ -198,7 +201,8 @@ proto::TaskRow* find_whole(context ctx, const task_id& id,
 void count_part(context ctx, const task_id& id, const proto::TaskRow& row,
                 bool enters);
 
-/// Returns whether anything that the task is part of is paused.
+/// Returns whether anything that the task is part of is paused, or waits for
+/// its dependencies.
 bool is_held(context ctx, const task_id& id, const proto::TaskRow& row);
 
 /// Begins the next round of a distributed job or a run.
@@ -227,16 +231,20 @@ void continue_wholes(context ctx);
 
 // -- dependencies between tasks: dependencies.cpp -----------------------------
 
-/// Returns the dependencies of a new task that are not satisfied yet.
+/// Returns the dependencies of a new task.
 /// @returns `invalid_argument` if one names a task that it cannot wait for.
 result<std::vector<dependency_edge>>
-find_open_dependencies(context ctx, const proto::SubmitCommand::Item& item);
+find_dependencies(context ctx, const proto::SubmitCommand::Item& item);
 
 void add_dependencies(context ctx, const task_id& id, proto::TaskRow& row,
                       std::vector<dependency_edge> xs);
 
-/// Queues the tasks that waited only for *id*, which has ended in *state*.
-void release_dependants(context ctx, const task_id& id, proto::TaskState state);
+/// Queues the tasks that waited only for *id*, which has ended.
+void release_dependants(context ctx, const task_id& id,
+                        const proto::TaskRow& ended);
+
+/// Makes the tasks that depend on *id* wait again, because it is retried.
+void hold_dependants(context ctx, const task_id& id);
 
 // -- distributed jobs: jobs.cpp -----------------------------------------------
 
@@ -247,6 +255,10 @@ proto::TaskState cancel_job(context ctx, const task_id& id);
 /// Returns the waiting pieces: as many as the row of the job counts.
 std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
                                     const proto::TaskRow& row);
+
+/// Ends the waiting pieces. They run again in the next round.
+void end_waiting_pieces(context ctx, const task_id& id,
+                        const proto::TaskRow& job, proto::Reason why);
 
 /// Gives rows to the `late_pieces` of a command, if their jobs can have any.
 void add_late_pieces(context ctx, const proto::Command& command);
@@ -317,6 +329,10 @@ void cancel_run(context ctx, const task_id& id, bool now, proto::Reason why,
 /// @returns Number of the round. It has not begun if the run is within another
 ///          one that must decide on it first.
 uint32_t begin_next_round(context ctx, const task_id& run, bool only);
+
+/// Records that a job of a run that has ended must run again.
+void request_rerun(context ctx, const task_id& id, proto::TaskRow& row,
+                   proto::JobWish how);
 
 /// Drops the checkpoints of a task that has ended. If it is a piece that has
 /// succeeded, its job treats it like a cancelled one from then on.

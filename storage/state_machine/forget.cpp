@@ -61,6 +61,9 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
     if (row->has_dependencies())
       for (auto& x : get_dependencies(ctx.view, id))
         erase_dependency(ctx.view, x);
+    if (row->keeps_dependencies())
+      for (auto& x : get_satisfied_dependencies(ctx.view, id))
+        erase_satisfied_dependency(ctx.view, x);
     if (row->is_indexed()) {
       index_names(ctx, id, *row, get_spec(ctx.view, id).value_or(""), -1);
       index_state(ctx, id, *row, proto::TASK_STATE_UNSPECIFIED);

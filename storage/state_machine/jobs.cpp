@@ -23,19 +23,6 @@ constexpr uint32_t few_waiting = 500;
 /// ... up to this many.
 constexpr uint32_t most_waiting = 1'000;
 
-/// Ends the waiting pieces. They run again in the next round.
-void end_waiting(context ctx, const task_id& id, const proto::TaskRow& job,
-                 proto::Reason why) {
-  for (auto& piece : waiting_pieces(ctx, id, job)) {
-    auto row = get_task(ctx.view, piece);
-    if (!row)
-      continue;
-    leave_waiting(ctx, piece, *row);
-    end_task(ctx, piece, *row, proto::CANCELLED, why);
-    put_task(ctx.view, piece, *row);
-  }
-}
-
 /// Returns the row of a piece that has never been queued.
 proto::TaskRow new_piece(context ctx, const task_id& job_id,
                          const proto::TaskRow& job) {
@@ -213,6 +200,18 @@ std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
   return out;
 }
 
+void end_waiting_pieces(context ctx, const task_id& id,
+                        const proto::TaskRow& job, proto::Reason why) {
+  for (auto& piece : waiting_pieces(ctx, id, job)) {
+    auto row = get_task(ctx.view, piece);
+    if (!row)
+      continue;
+    leave_waiting(ctx, piece, *row);
+    end_task(ctx, piece, *row, proto::CANCELLED, why);
+    put_task(ctx.view, piece, *row);
+  }
+}
+
 void add_late_pieces(context ctx, const proto::Command& command) {
   for (auto& x : command.late_pieces()) {
     auto job_id = to_id(x.job());
@@ -242,7 +241,7 @@ void continue_job(context ctx, const task_id& id, proto::TaskRow& row) {
   auto& job = *row.mutable_job();
   if (!job.closed() && !job.keep_going() && job.failed() > job.may_fail()) {
     job.set_closed(true);
-    end_waiting(ctx, id, row, proto::PIECES_FAILED);
+    end_waiting_pieces(ctx, id, row, proto::PIECES_FAILED);
   }
   if (!job.closed() && !row.paused())
     piece_queue{ctx, id, row}.fill();
@@ -258,7 +257,7 @@ proto::TaskState cancel_job(context ctx, const task_id& id) {
     row.set_cancel_requested(true);
     row.mutable_job()->set_closed(true);
     touch(ctx, row);
-    end_waiting(ctx, id, row, proto::CANCEL_REQUESTED);
+    end_waiting_pieces(ctx, id, row, proto::CANCEL_REQUESTED);
   }
   return row.job().leased() > 0 ? proto::LEASED : proto::CANCELLED;
 }

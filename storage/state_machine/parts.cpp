@@ -80,7 +80,7 @@ bool is_held(context ctx, const task_id& id, const proto::TaskRow& row) {
   auto at = id;
   auto* x = &row;
   while (auto* above = find_whole(ctx, at, *x)) {
-    if (above->paused())
+    if (above->paused() || holds_parts_back(*above))
       return true;
     at = job_of(at, *x);
     x = above;

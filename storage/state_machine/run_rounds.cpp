@@ -14,15 +14,56 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// Takes back the waiting jobs of a run.
+/// Returns whether *row* is an active distributed job or run that only waits
+/// for nodes, and can be taken back without losing work or a user's request.
+bool is_idle_whole(context ctx, const task_id& id, const proto::TaskRow& row) {
+  if (!row.has_job() || row.state() != proto::LEASED || row.paused()
+      || row.cancel_requested())
+    return false;
+  if (!row.job().flow())
+    return row.job().leased() == 0;
+  auto jobs = parts_of(id, row);
+  for (uint32_t i = 0; i < jobs.count; ++i)
+    if (auto job = load_task(ctx, jobs.at(i));
+        job
+        && (job->paused()
+            || (job->state() == proto::LEASED
+                && !is_idle_whole(ctx, jobs.at(i), *job))))
+      return false;
+  return true;
+}
+
+void record_retried_round(context ctx, const task_id& id,
+                          const proto::TaskRow& row) {
+  auto x = ending_round(ctx, row);
+  x.set_outcome(proto::CANCELLED);
+  x.set_reason(proto::RETRY_REQUESTED);
+  put_attempt(ctx.view, id, x);
+}
+
+/// Takes back the jobs of a run that wait, or whose parts all wait.
 void take_back_all(context ctx, const task_id& run, const proto::TaskRow& row) {
   auto jobs = parts_of(run, row);
-  for (uint32_t i = 0; i < jobs.count && row.job().waiting() > 0; ++i) {
-    auto job = load_task(ctx, jobs.at(i));
-    if (!job || job->state() != proto::WAITING)
-      continue;
-    leave_waiting(ctx, jobs.at(i), *job);
-    take_back(ctx, jobs.at(i), *job);
+  auto takes_idle = ctx.effects.takes_back_idle;
+  for (uint32_t i = 0;
+       i < jobs.count && (takes_idle || row.job().waiting() > 0); ++i) {
+    auto id = jobs.at(i);
+    auto job = load_task(ctx, id);
+    if (job && job->state() == proto::WAITING) {
+      leave_waiting(ctx, id, *job);
+      take_back(ctx, id, *job);
+    } else if (job && takes_idle && is_idle_whole(ctx, id, *job)) {
+      // The ends of its parts change the stored row.
+      store_task(ctx, id, *job);
+      auto& whole = ctx.effects.jobs.at(id);
+      if (whole.job().flow())
+        take_back_all(ctx, id, whole);
+      else
+        end_waiting_pieces(ctx, id, whole, proto::RETRY_REQUESTED);
+      whole.mutable_job()->clear_queued_ms();
+      record_retried_round(ctx, id, whole);
+      take_back(ctx, id, whole);
+    }
   }
 }
 
@@ -66,7 +107,7 @@ void rerun_piece(context ctx, const task_id& piece) {
     queue_again(ctx, piece, *row);
     announce_queue(ctx, piece, *row);
   } else if (has_ended(job->state()) && job->wish() == proto::NO_WISH) {
-    job->set_wish(proto::GO_ON);
+    request_rerun(ctx, job_of(piece, *row), *job, proto::GO_ON);
   }
 }
 
@@ -90,6 +131,12 @@ void leave_out(context ctx, const task_id& run, uint32_t place,
 
 } // namespace
 
+void request_rerun(context ctx, const task_id& id, proto::TaskRow& row,
+                   proto::JobWish how) {
+  row.set_wish(how);
+  hold_dependants(ctx, id);
+}
+
 void start_over(context ctx, const task_id& id, proto::TaskRow& row) {
   drop_checkpoints(ctx, id, row);
   // Not by `end_task`: no dependant may start, and no cancel is counted.
@@ -98,6 +145,7 @@ void start_over(context ctx, const task_id& id, proto::TaskRow& row) {
     row.set_state(proto::CANCELLED);
     row.set_reason(proto::RETRY_REQUESTED);
     put_listed(ctx.view, task_list::failed_pieces, id);
+    hold_dependants(ctx, id);
   }
   store_task(ctx, id, row);
 }
@@ -124,7 +172,7 @@ uint32_t begin_next_round(context ctx, const task_id& run, bool only) {
     row = load_task(ctx, run);
     if (has_ended(row->state())) {
       // The run above decides when this one has its turn.
-      row->set_wish(proto::GO_ON);
+      request_rerun(ctx, run, *row, proto::GO_ON);
       store_task(ctx, run, *row);
       return last_number(*row) + 1;
     }
@@ -133,10 +181,7 @@ uint32_t begin_next_round(context ctx, const task_id& run, bool only) {
     store_task(ctx, run, *row);
     take_back_all(ctx, run, ctx.effects.jobs.at(run));
     row = load_task(ctx, run);
-    auto x = ending_round(ctx, *row);
-    x.set_outcome(proto::CANCELLED);
-    x.set_reason(proto::RETRY_REQUESTED);
-    put_attempt(ctx.view, run, x);
+    record_retried_round(ctx, run, *row);
   }
   row->set_tries(0);
   row->set_first_leased_ms(0);
@@ -175,7 +220,7 @@ void retry_jobs(context ctx, const proto::RetryCommand& command,
   if (command.how() != proto::LEAVE_OUT)
     for (auto place : command.jobs()) {
       auto row = load_task(ctx, jobs.at(place));
-      row->set_wish(proto::ANEW);
+      request_rerun(ctx, jobs.at(place), *row, proto::ANEW);
       store_task(ctx, jobs.at(place), *row);
     }
   auto round = begin_next_round(ctx, run, only);

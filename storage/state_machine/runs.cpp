@@ -20,7 +20,7 @@ bool is_open(context ctx, const task_id& run, const proto::TaskRow& row,
   auto& job = row.job();
   if (!job.flow() || row.state() != proto::LEASED
       || row.attempt() != turn.round() || turn.job() >= job.pieces()
-      || row.paused() || is_held(ctx, run, row))
+      || row.paused() || holds_parts_back(row) || is_held(ctx, run, row))
     return false;
   // A run that is cancelled while it waits has nothing to clean up.
   if (row.cancel_requested() && job.queued_ms() != 0)
@@ -180,7 +180,7 @@ void cancel_run(context ctx, const task_id& id, bool now, proto::Reason why,
   // Only a stronger cancel changes anything a second time.
   if (row.cancel_requested() && (!now || row.job().cancel_now()))
     return;
-  auto was_paused = row.paused();
+  auto was_held = row.paused() || holds_parts_back(row);
   row.set_paused(false);
   row.set_cancel_requested(true);
   row.set_reason(why);
@@ -193,7 +193,7 @@ void cancel_run(context ctx, const task_id& id, bool now, proto::Reason why,
     if (job && !has_ended(job->state()) && (now || !job->always()))
       cancel_part(ctx, jobs.at(i), std::move(*job), now, why, out);
   }
-  if (was_paused)
+  if (was_held)
     hold_parts(ctx, id);
 }
 

@@ -86,6 +86,8 @@ void change_state(context ctx, const task_id& id, proto::TaskRow& row,
                   proto::TaskState to) {
   count_part(ctx, id, row, false);
   list_whole(ctx, id, row, to);
+  if (has_ended(row.state()) && !has_ended(to))
+    hold_dependants(ctx, id);
   row.set_state(to);
   count_part(ctx, id, row, true);
   // Of a distributed job or a run, only the parts are counted. A gang counts
@@ -223,7 +225,7 @@ void end_task(context ctx, const task_id& id, proto::TaskRow& row,
   row.set_paused(false);
   row.set_paused_due_ms(0);
   touch(ctx, row);
-  release_dependants(ctx, id, state);
+  release_dependants(ctx, id, row);
 }
 
 void count_fenced(context ctx, std::string_view node_name) {

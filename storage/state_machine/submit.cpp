@@ -152,7 +152,7 @@ private:
 
   void accept(const item_type& item, proto::SubmitOutcome::Item& out) {
     auto& view = ctx_.view;
-    auto awaited = find_open_dependencies(ctx_, item);
+    auto awaited = find_dependencies(ctx_, item);
     if (!awaited)
       return set_error(*out.mutable_error(), awaited.error().code,
                        awaited.error().message);
@@ -169,6 +169,8 @@ private:
     describe(item, row);
     row.set_keep_ms(item.keep_ms());
     row.set_paused(item.paused());
+    row.set_keeps_dependencies(command_.keeps_dependencies()
+                               && item.dependencies_size() > 0);
     add_dependencies(ctx_, id, row, std::move(awaited.value()));
     if (!ctx_.effects.format)
       ctx_.effects.format = get_format(view);

@@ -16,6 +16,7 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 namespace coppice::test {
@@ -31,6 +32,11 @@ struct run_fixture {
     unwrap(aut.store().apply(
       [=](table_view& view) { state_machine::raise_format(view, format); },
       {{aut.store().applied() + 1, 1}, {}}));
+  }
+
+  bool is_newest_format() const {
+    return aut.read([](auto& view) { return get_format(view); })
+           == tables_format;
   }
 
   static proto::FlowJob& add(proto::Flow& to, const std::string& name,
@@ -80,6 +86,7 @@ struct run_fixture {
   proto::TaskRef submit(const proto::TaskSpec& spec) {
     proto::Command command;
     *command.mutable_submit()->add_items() = item_of(spec, binding);
+    command.mutable_submit()->set_keeps_dependencies(is_newest_format());
     auto id = run(command).submit().items(0).id();
     settle();
     return id;
@@ -98,8 +105,10 @@ struct run_fixture {
   }
 
   /// Applies a command, and tells the planner about the changed runs.
-  proto::Outcome run(const proto::Command& x) {
-    auto outcome = aut.run(x);
+  proto::Outcome run(proto::Command x) {
+    if (x.has_retry())
+      x.mutable_retry()->set_takes_back_idle(is_newest_format());
+    auto outcome = aut.run(std::move(x));
     for (auto& y : outcome.runs())
       planner.changed(machine::key(y.run()), y.job());
     return outcome;

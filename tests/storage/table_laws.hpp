@@ -181,11 +181,11 @@ private:
            "what has ended is not paused");
     auto job
       = row.parent() == 0 ? std::nullopt : get_task(view, job_of(id, row));
-    demand(
-      row.state() != proto::WAITING
-        || (row.paused() || row.has_dependencies() || (job && job->paused()))
-             == (row.due_ms() == never_due_ms),
-      "what people have paused has no end");
+    demand(row.state() != proto::WAITING
+             || (row.paused() || row.has_dependencies()
+                 || (job && (job->paused() || holds_parts_back(*job))))
+                  == (row.due_ms() == never_due_ms),
+           "what people have paused has no end");
     demand(row.has_dependencies() != get_dependencies(view, id, 1).empty(),
            "a row knows whether its task waits for others");
     demand(row.ByteSizeLong() - row.warning().size() <= 128,
