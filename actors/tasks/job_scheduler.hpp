@@ -248,9 +248,9 @@ struct job_scheduler_state {
 
   // -- parts: bad nodes -------------------------------------------------------
 
-  void on_end(const attempt_end& x);
+  void on_failure(const attempt_end& x);
 
-  /// Updates the offers of quarantined nodes to what they may have.
+  /// Quarantines and releases nodes, and updates their offers.
   /// @param why Why some may be released, as a clause for the log.
   void review(const std::string& why);
 
@@ -423,8 +423,11 @@ struct job_scheduler_state {
 
   quarantine bad_nodes{quarantine_limits{}};
 
-  /// Nodes in quarantine.
+  /// Nodes in quarantine at the last review, ...
   std::set<std::string> quarantined;
+
+  /// ... and those together with the suspected ones.
+  std::set<std::string> withheld;
 
   bool review_scheduled = false;
 

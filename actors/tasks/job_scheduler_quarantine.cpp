@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/job_scheduler.hpp"
+#include "planning/tracking/node_results.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/spec/label_rules.hpp"
@@ -27,93 +28,73 @@ std::string joined(const std::vector<std::string>& xs, const char* between) {
   return result;
 }
 
-/// Adds its job to the failure of a piece, and the nodes among *able* on which
-/// the job may be working: all once a piece has succeeded, and before that
-/// those that run one.
-void add_witnesses(const table_view& view, const proto::TaskRow& piece,
-                   const std::set<std::string>& able, quarantine::failure& x) {
-  auto whole = get_parent(view, x.task, piece);
-  if (!whole)
-    return;
-  x.job = job_of(x.task, piece);
-  auto pieces = parts_of(*x.job, *whole);
-  auto runs_piece = [&](const std::string& name) {
-    auto node = find_node(view, name);
-    return node && has_live(view, node->number, pieces.first, pieces.last());
-  };
-  for (auto& node : able)
-    if (whole->job().succeeded() > 0 || runs_piece(node))
-      x.witnesses.push_back(node);
-}
-
 } // namespace
 
 // -- evidence from attempts ---------------------------------------------------
 
 void job_scheduler_state::on_ends(const attempt_ends& xs) {
-  for (auto& x : xs.items)
-    on_end(x);
+  auto now = self->clock().now();
+  auto is_urgent = false;
+  for (auto& x : xs.items) {
+    is_urgent = is_urgent || withheld.contains(x.node);
+    if (x.says == node_evidence::nothing)
+      bad_nodes.ended(x.node, x.task, now);
+    if (x.says == node_evidence::good
+        && bad_nodes.succeeded(x.node, x.task, now))
+      recovered_ms[x.node] = wall_clock_ms();
+    if (x.says == node_evidence::bad) {
+      on_failure(x);
+      is_urgent = true;
+    }
+  }
+  // Whatever else these ends change can wait for the timer.
+  if (is_urgent)
+    review("work has succeeded on it, or fails elsewhere, too");
 }
 
-void job_scheduler_state::on_end(const attempt_end& x) {
+void job_scheduler_state::on_failure(const attempt_end& x) {
   auto now = self->clock().now();
-  switch (x.says) {
-    case node_evidence::good:
-      recovered_ms[x.node] = wall_clock_ms();
-      bad_nodes.succeeded(x.node);
-      return review("an attempt succeeded on it");
-    case node_evidence::nothing:
-      bad_nodes.ended(x.node, x.task);
-      return review("");
-    case node_evidence::bad:
-      break;
-  }
-  quarantine::failure failure{x.node, x.task, x.ran_for, x.why};
-  auto able = store->read([&](const table_view& view, uint64_t) {
+  auto was_trial = store->read([&](const table_view& view, uint64_t) {
     auto row = get_task(view, x.task).value_or(proto::TaskRow{});
     if (row.has_node_rule())
       schedule_review();
     auto task_class
       = row.has_node_rule() ? row.node_rule().usual_class() : row.task_class();
     load_class(view, task_class);
-    auto nodes = able_nodes(task_class);
-    if (is_piece(row))
-      add_witnesses(view, row, nodes, failure);
-    return nodes.size();
+    auto running_on = [&](const std::string& node) {
+      return comparable_attempts(view, x.task, node, store->clock().at(now),
+                                 now);
+    };
+    auto gang = get_task(view, gang_of(x.task, row)).value_or(row).gang();
+    return bad_nodes.failed({x.node, x.task, x.ran_for, x.why,
+                             able_nodes(task_class), running_on,
+                             std::max(gang.nodes(), 1U)},
+                            now);
   });
-  if (!able)
-    return;
-  auto was_on_trial
-    = bad_nodes.judge(x.node, now) == quarantine::standing::on_trial;
-  auto fresh = bad_nodes.failed(failure, able.value(), now);
-  auto failed_trial
-    = was_on_trial
-      && bad_nodes.judge(x.node, now) == quarantine::standing::closed;
-  if (fresh)
-    quarantined.insert(x.node);
-  if (fresh || failed_trial)
+  if (was_trial && was_trial.value())
     log::warn("{}: {}", options.group,
               joined(bad_nodes.explain(x.node, now), " "));
-  review("a task that failed on it fails elsewhere, too");
 }
 
 void job_scheduler_state::review(const std::string& why) {
   auto now = self->clock().now();
-  for (auto i = quarantined.begin(); i != quarantined.end();) {
-    refresh_offers(*i);
-    auto standing = bad_nodes.judge(*i, now);
+  bad_nodes.update(now);
+  auto nodes = std::exchange(withheld, bad_nodes.withheld());
+  nodes.insert(withheld.begin(), withheld.end());
+  for (auto& node : nodes) {
+    refresh_offers(node);
+    auto standing = bad_nodes.judge(node, now);
     if (standing == quarantine::standing::open
         || standing == quarantine::standing::trial_due)
       schedule_dispatch();
-    if (standing != quarantine::standing::open) {
-      ++i;
-      continue;
-    }
-    log::info("{} released node {} from quarantine: {}", options.group, *i,
-              why);
-    i = quarantined.erase(i);
+    if (bad_nodes.contains(node) && quarantined.insert(node).second)
+      log::warn("{}: {}", options.group,
+                joined(bad_nodes.explain(node, now), " "));
+    if (!bad_nodes.contains(node) && quarantined.erase(node) > 0)
+      log::info("{} released node {} from quarantine: {}", options.group, node,
+                why);
   }
-  if (!quarantined.empty())
+  if (bad_nodes.needs_updates())
     schedule_review();
 }
 
@@ -124,10 +105,8 @@ void job_scheduler_state::schedule_review() {
 
 void job_scheduler_state::on_review() {
   review_scheduled = false;
-  for (auto& node : quarantined)
-    bad_nodes.release_after_long_trial(node, self->clock().now());
   // Both repeat while they have something to watch.
-  review("its trial has run for longer than quarantine.fast");
+  review("an attempt has run there for much longer than the failures took");
   review_node_rules();
 }
 
@@ -189,6 +168,9 @@ job_scheduler_state::explain_withheld(uint32_t task_class) const {
                     + joined(names, ", ") + "; 'coppice nodes' shows why");
   };
   say(quarantined, "quarantined");
+  auto suspected = withheld;
+  std::erase_if(suspected, [&](auto& x) { return quarantined.contains(x); });
+  say(suspected, "held back for a moment after failures");
   say(drained, "drained, or being regenerated");
   return out;
 }

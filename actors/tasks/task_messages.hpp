@@ -77,7 +77,7 @@ inline ready_queues ready_after(const proto::Outcome& x) {
   return out;
 }
 
-/// How an attempt ended on a node where others have failed.
+/// How an attempt has ended.
 struct attempt_end {
   std::string node;
   task_id task;
@@ -89,8 +89,8 @@ struct attempt_end {
   std::string why{};
 };
 
-/// To the JOB_SCHEDULER, in the order in which they became durable. Leaves out
-/// nodes without a failure since their last success.
+/// To the JOB_SCHEDULER, in the order in which they became durable. Ranks
+/// that have not failed are reported with the end of their gang.
 struct attempt_ends {
   std::vector<attempt_end> items;
 };

@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
+#include "planning/tracking/node_results.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/lease/judgement.hpp"
@@ -119,9 +120,6 @@ void task_tracker_state::propose_ends(proto::FinishCommand items,
 void task_tracker_state::note_end(const proposed_end& x,
                                   const proto::FinishOutcome::Item& fate,
                                   attempt_ends& out) {
-  // The hot path: successes, and nothing has failed.
-  if (!sessions.has_failures() && x.says != node_evidence::bad)
-    return;
   if (fate.fenced() || fate.repeated())
     return;
   attempt_end end;
@@ -142,8 +140,17 @@ void task_tracker_state::note_end(const proposed_end& x,
                                             - row.value()->leased_ms()};
     end.why = x.why;
   }
-  if (sessions.record_end(end.node, end.says))
+  auto gang = gangs.find_gang(x.key);
+  if (!gang || end.says == node_evidence::bad)
     out.items.push_back(std::move(end));
+  if (!gang)
+    return;
+  auto ranks = store->read([&](const table_view& view, uint64_t) {
+    return results_of_gang(view, {*gang, x.key.attempt});
+  });
+  if (ranks)
+    for (auto& rank : ranks.value())
+      out.items.push_back({std::move(rank.node), rank.task, rank.says});
 }
 
 void task_tracker_state::tell_ends(attempt_ends xs) {

@@ -98,8 +98,7 @@ void task_tracker_state::on_registered(const worker_key& who,
   bury_older(who);
   attempt_ends released;
   for (auto& ref : outcome.released())
-    if (sessions.record_end(who.node, node_evidence::nothing))
-      released.items.push_back({who.node, from_ref(ref)});
+    released.items.push_back({who.node, from_ref(ref)});
   tell_ends(std::move(released));
   for (auto i = 0; i < outcome.fates_size(); ++i)
     if (outcome.fates(i).state() == proto::WAITING)

@@ -188,9 +188,9 @@ struct node_config {
   };
 
   struct quarantine_section {
-    /// Different tasks that must fail fast in a row; 0 disables quarantine.
+    /// Different tasks that must fail in a row; 0 disables quarantine.
     size_t failures = quarantine_limits{}.failures;
-    /// Time after its lease within which a failure counts as fast.
+    /// See `quarantine_limits`.
     ms fast = quarantine_limits{}.fast;
     /// Length of the first quarantine; each failed trial doubles it.
     ms backoff = quarantine_limits{}.backoff_min;

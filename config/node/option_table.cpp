@@ -222,18 +222,21 @@ void add_task(std::vector<option>& xs) {
 void add_quarantine(std::vector<option>& xs) {
   xs.push_back(count(
     {"quarantine.failures",
-     "Number of different tasks in a row that must fail fast on a worker "
-     "before it is quarantined. A quarantined worker gets only occasional test "
-     "tasks. 0 disables quarantine."},
+     "Number of different tasks in a row that must fail on a worker, "
+     "while their product's work runs or succeeds elsewhere, before it is "
+     "quarantined. A quarantined worker gets only occasional test tasks. 0 "
+     "disables quarantine."},
     {0, 1'000}, [](auto& x) -> auto& { return x.quarantine.failures; }));
   xs.push_back(duration(
-    {"quarantine.fast", "An attempt counts as failing fast if it fails within "
-                        "this time after the worker received it."},
+    {"quarantine.fast",
+     "Minimum time for which a test task must run to release its worker. Also "
+     "the maximum time for which a worker gets no tasks while it is unclear "
+     "whether its failures also occur elsewhere."},
     {1ms, 1h}, [](auto& x) -> auto& { return x.quarantine.fast; }));
   xs.push_back(duration(
     {"quarantine.backoff",
      "Delay before a quarantined worker gets its first test task. The delay "
-     "doubles each time a test task fails fast, up to 30 min, or up to this "
+     "doubles each time a test task fails, up to 30 min, or up to this "
      "value if it is longer."},
     {1ms, 24h}, [](auto& x) -> auto& { return x.quarantine.backoff; }));
 }

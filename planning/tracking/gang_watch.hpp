@@ -47,6 +47,12 @@ public:
   /// Records that the gang of *rank* has changed in the tables.
   void on_change(const attempt_key& rank);
 
+  /// Returns the gang of a rank; nothing for any other attempt.
+  std::optional<task_id> find_gang(const attempt_key& rank) const {
+    auto i = gang_of_.find(rank);
+    return i == gang_of_.end() ? std::nullopt : std::optional{i->second};
+  }
+
   bool is_due(time_point now) const {
     return !gangs_.empty() && now >= due_at_;
   }

@@ -27,10 +27,8 @@ worker_key worker_sessions::disconnect(const std::string& node) {
 
 void worker_sessions::close(const std::string& node, bool is_gone) {
   sessions_.erase(node);
-  if (!is_gone)
-    return;
-  hellos_.forget(node);
-  failing_.erase(node);
+  if (is_gone)
+    hellos_.forget(node);
 }
 
 const worker_session* worker_sessions::find(const worker_key& who) const {
@@ -53,13 +51,6 @@ bool worker_sessions::is_expected(const std::string& node,
 int64_t worker_sessions::last_sign_of(const worker_key& who) const {
   auto* known = find(who);
   return known ? known->heard_ms : inherited_ms_;
-}
-
-bool worker_sessions::record_end(const std::string& node, node_evidence x) {
-  if (x == node_evidence::bad)
-    failing_.insert(node);
-  return x == node_evidence::good ? failing_.erase(node) > 0
-                                  : failing_.contains(node);
 }
 
 } // namespace coppice

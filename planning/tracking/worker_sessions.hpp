@@ -9,7 +9,6 @@
 
 #include <chrono>
 #include <map>
-#include <set>
 #include <string>
 
 namespace coppice {
@@ -58,7 +57,7 @@ public:
   worker_key disconnect(const std::string& node);
 
   /// Ends a session, so that the node must register again.
-  /// @param is_gone Also forgets its hellos and failures.
+  /// @param is_gone Also forgets its hellos.
   void close(const std::string& node, bool is_gone);
 
   const worker_session* find(const worker_key& who) const;
@@ -79,25 +78,11 @@ public:
   /// Returns when a worker was last known to live, Unix time in milliseconds.
   int64_t last_sign_of(const worker_key& who) const;
 
-  // -- failures ---------------------------------------------------------------
-
-  /// Records the end of an attempt.
-  /// @returns Whether the end matters for a quarantine: it is a failure, or the
-  ///          node has had one since its last success.
-  bool record_end(const std::string& node, node_evidence x);
-
-  bool has_failures() const {
-    return !failing_.empty();
-  }
-
 private:
   time_point leads_since_;
   int64_t inherited_ms_;
   std::map<std::string, worker_session> sessions_;
   hello_order hellos_;
-
-  /// Nodes with a failed attempt since their last success.
-  std::set<std::string> failing_;
 };
 
 } // namespace coppice

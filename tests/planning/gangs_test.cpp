@@ -3,6 +3,7 @@
 
 // Tests how the ends of its ranks decide about a gang.
 
+#include "planning/tracking/node_results.hpp"
 #include "tests/planning/gang_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -45,6 +46,31 @@ CAF_TEST(a gang succeeds with its last rank) {
   }
   CAF_CHECK(state(id) == proto::SUCCEEDED);
   CAF_CHECK(last_attempt().nodes(2) == "n3");
+}
+
+CAF_TEST(ranks speak for their nodes only if their whole gang succeeds) {
+  for (auto outcome : {proto::FAILED, proto::SUCCEEDED}) {
+    begin();
+    launch();
+    auto gang = test::machine::key(id);
+    auto results = [&] {
+      return aut.read([&](auto& x) { return results_of_gang(x, {gang, 1}); });
+    };
+    CAF_CHECK(aut.read([&](auto& view) {
+      return comparable_attempts(view, gang, "n2", 0, {}).empty();
+    }));
+    end_rank(0, proto::SUCCEEDED);
+    end_rank(1, proto::SUCCEEDED);
+    CAF_CHECK(results().empty());
+    end_rank(2, outcome);
+    auto all = results();
+    CAF_REQUIRE_EQUAL(all.size(), 3u);
+    CAF_CHECK_EQUAL(all[1].node, "n2");
+    CAF_CHECK((all[1].says == node_evidence::good)
+              == (outcome == proto::SUCCEEDED));
+    if (outcome == proto::FAILED)
+      cancel(id);
+  }
 }
 
 CAF_TEST(a failure after the success of rank 0 fails the gang) {

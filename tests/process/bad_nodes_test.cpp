@@ -31,7 +31,6 @@ struct fixture {
       folder.path(), "m1",
       std::map<std::string, std::string>{{"node.roles", "manager"},
                                          {"quarantine.failures", "3"},
-                                         {"quarantine.fast", "1m"},
                                          // No trial within this test.
                                          {"quarantine.backoff", "1h"}});
     manager->start();
@@ -116,8 +115,8 @@ CAF_TEST(a node on which everything fails is quarantined until it is mended) {
   auto said = nodes();
   CAF_MESSAGE(said);
   CAF_CHECK(contains(said, "w3    quarantined"));
-  CAF_CHECK(contains(
-    said, "w3 is quarantined: 3 different tasks in a row failed on it"));
+  CAF_CHECK(contains(said, "w3 is quarantined: "));
+  CAF_CHECK(contains(said, " different tasks in a row failed on it while"));
   CAF_CHECK(contains(said, "127"));
   CAF_CHECK(contains(manager->log(), "w3 is quarantined"));
   // The others do all the work, with one attempt per task.

@@ -72,7 +72,7 @@ const command nodes_command_info{
   = "STATE is healthy, suspect (its heartbeat is late, or its connection was\n"
     "lost), down, left, draining or drained (by a user), regenerating (in a\n"
     "planned restart), or quarantined (reachable, but tasks keep failing\n"
-    "quickly on it). SINCE is the time in that state. BUSY shows running\n"
+    "only on it). SINCE is the time in that state. BUSY shows running\n"
     "attempts and total slots. RAM shows used, allocated and total memory in\n"
     "GiB. GPUS shows allocated and total GPUs. FENCED counts results and\n"
     "checkpoints that were rejected because their attempt had been replaced.\n"

@@ -37,7 +37,7 @@ const command release_command_info{
   .synopsis = "[options] NODE",
   .text
   = "Ends a drain ('coppice drain') or a quarantine immediately. A node is\n"
-    "quarantined when several tasks in a row fail on it within seconds. It\n"
+    "quarantined when several tasks in a row fail only on it. It\n"
     "then gets only an occasional test task, and 'coppice nodes' shows the\n"
     "reason. Release the node once you have fixed the fault.\n"
     "\n"

@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Quarantine of a node on which tasks fail fast, starting with its reports.
+// Quarantine of a node on which tasks fail, starting with its reports.
 
 #include "actors/tasks/job_scheduler.hpp"
 #include "tests/actors/health_fixture.hpp"
@@ -30,6 +30,8 @@ struct fixture : health_fixture {
       pull(workers.back(), 0);
     }
     n1 = workers[0];
+    // While the clock stands still, this is a witness of all failures.
+    run_on(workers[2], proto::SUCCEEDED);
   }
 
   static proto::TaskSpec once() {
@@ -93,7 +95,7 @@ struct fixture : health_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(job_scheduler_quarantine_tests, fixture)
 
-CAF_TEST(a node on which tasks fail fast gets no more and people see why) {
+CAF_TEST(a node on which tasks fail gets no more and people see why) {
   close();
   auto id = submit();
   CAF_CHECK(n1->got.empty());
@@ -291,20 +293,35 @@ CAF_TEST(pieces that fail on all workers quarantine none) {
   auto job = once();
   job.mutable_split()->set_count(30);
   job.mutable_split()->set_keep_going(true);
+  pass(1s);
   submit(job);
   auto fail_on = [&](const worker_ptr& worker) {
     pull(worker, 1);
     end_last(worker, proto::FAILED);
   };
-  for (auto i = 0; i < 4; ++i)
+  for (auto i = 0; i < 2; ++i)
     fail_on(n1);
   CAF_CHECK(!is_quarantined());
   pull(workers[1], 1);
   for (auto i = 0; i < 3; ++i)
     fail_on(n1);
-  CAF_CHECK(is_quarantined());
+  // n1 waits for the outcome of the piece on n2.
+  auto before = n1->got.size();
+  pull(n1, 1);
+  CAF_CHECK(!is_quarantined() && n1->got.size() == before);
   end_last(workers[1], proto::FAILED);
   CAF_CHECK(!is_quarantined() && !is_quarantined("n2"));
+  CAF_CHECK_EQUAL(n1->got.size(), before + 1);
+}
+
+CAF_TEST(work that only runs elsewhere is a witness) {
+  pass(1s);
+  submit(once());
+  pull(workers[1], 1);
+  close();
+  CAF_CHECK(!is_quarantined());
+  pass_alive(workers[1], {workers[1]->got.back()}, 10s);
+  CAF_CHECK(is_quarantined());
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -28,12 +28,3 @@ CAF_TEST(a session belongs to one incarnation and outlasts its connection) {
   aut.close("n1", true);
   CAF_CHECK(aut.admit(hello, 1));
 }
-
-CAF_TEST(ends matter from a failure to the next success) {
-  worker_sessions aut;
-  CAF_CHECK(!aut.record_end("n1", node_evidence::good));
-  CAF_CHECK(aut.record_end("n1", node_evidence::bad));
-  CAF_CHECK(!aut.record_end("n2", node_evidence::nothing));
-  CAF_CHECK(aut.record_end("n1", node_evidence::nothing));
-  CAF_CHECK(aut.record_end("n1", node_evidence::good) && !aut.has_failures());
-}

@@ -6,12 +6,15 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
-#include <deque>
+#include <functional>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
+#include <vector>
 
 using namespace coppice;
 using namespace std::chrono_literals;
@@ -20,90 +23,164 @@ namespace {
 
 using standing = quarantine::standing;
 
-constexpr size_t workers = 10;
+using std::chrono::milliseconds;
 
-/// Gives tasks to workers as a scheduler would. Some workers make every task
-/// fail fast, and some tasks fail everywhere.
+/// What an attempt does.
+struct behaviour {
+  bool fails = false;
+  milliseconds takes{0};
+};
+
+/// Gives each task of a long queue one attempt, as a scheduler would.
 struct cluster {
-  explicit cluster(uint32_t seed) : rng(seed), bad_nodes(rng() % 3) {
-    // nop
+  struct attempt {
+    std::string node;
+    task_id task;
+    quarantine::time_point began;
+    bool fails = false;
+  };
+
+  explicit cluster(uint32_t seed) : rng(seed), slots(1 + rng() % 6) {
+    for (auto n = 2 + rng() % 6; n > 0; --n)
+      nodes.insert("n" + std::to_string(n));
   }
 
-  /// Returns a new task, or a failed one for a retry.
-  uint64_t next_task() {
-    if (retries.empty() || rng() % 2 == 0)
-      return ++last_task;
-    auto result = retries.front();
-    retries.pop_front();
-    return result;
+  /// Returns a time between 10 ms and 20 min.
+  milliseconds any_time() {
+    return 10ms * (1 << rng() % 18);
   }
 
-  void fail(const std::string& name, uint64_t task) {
-    aut.failed({name, {1, 1, task}, 100ms, "why"}, workers, now);
-    if (++tries[task] < 3)
-      retries.push_back(task);
+  /// Returns *x* with a spread of a half.
+  milliseconds about(milliseconds x) {
+    return x + x * static_cast<int>(rng() % 50) / 100;
   }
 
-  void give(size_t worker, uint64_t task) {
-    auto name = "n" + std::to_string(worker);
-    auto at = aut.judge(name, now);
-    if (at == standing::closed || at == standing::on_trial)
+  std::vector<failure_evidence::running_attempt> on(const std::string& node) {
+    std::vector<failure_evidence::running_attempt> out;
+    for (auto& [end, x] : running)
+      if (x.node == node && x.task.product == 1)
+        out.push_back({x.task, x.began, x.began < submitted});
+    return out;
+  }
+
+  void fill(const std::string& node) {
+    for (auto n = on(node).size(); n < slots && waiting > 0; ++n) {
+      auto at = aut.judge(node, now);
+      if (at != standing::open && at != standing::trial_due)
+        return;
+      const task_id id{1, 1, ++last_task};
+      if (at == standing::trial_due)
+        aut.begin_trial(node, id, now);
+      auto next = behave(node);
+      running.emplace(now + next.takes, attempt{node, id, now, next.fails});
+      --waiting;
+    }
+  }
+
+  void end_next() {
+    auto x = running.extract(running.begin()).mapped();
+    if (!x.fails) {
+      aut.succeeded(x.node, x.task, now);
       return;
-    task_id id{1, 1, task};
-    if (at == standing::trial_due) {
-      aut.begin_trial(name, id, now);
-      CAF_REQUIRE(aut.judge(name, now) == standing::on_trial);
     }
-    if (worker < bad_nodes) {
-      ++swallowed;
-      fail(name, task);
-    } else if (task % 10 == 0) {
-      fail(name, task);
-    } else if (rng() % 8 == 0) {
-      aut.failed({name, id, 60s, "why"}, workers, now);
-    } else {
-      aut.succeeded(name);
-    }
-    if (aut.judge(name, now) == standing::on_trial)
-      CAF_FAIL(name << " is on trial with an attempt that has ended");
+    ++failures[x.node];
+    aut.failed({x.node, x.task,
+                std::chrono::duration_cast<milliseconds>(now - x.began), "why",
+                nodes, [this](auto& node) { return on(node); }},
+               now);
   }
 
-  void run() {
-    for (auto step = 0; step < 5'000; ++step) {
-      now += 100ms;
-      give(rng() % workers, next_task());
+  /// Runs until the queue is empty, or *is_done*. Timers fire eight times
+  /// between two ends.
+  void run(size_t tasks, const std::function<bool()>& is_done = {}) {
+    waiting = tasks;
+    submitted = now;
+    while (!is_done || !is_done()) {
+      for (auto& node : nodes)
+        fill(node);
+      if (running.empty() || waiting == 0)
+        return;
+      auto due = running.begin()->first;
+      if (timers++ % 8 != 0 && aut.needs_updates()) {
+        now += (due - now) / 4;
+      } else {
+        now = due;
+        end_next();
+      }
+      aut.update(now);
       size_t closed = 0;
-      for (size_t i = 0; i < workers; ++i)
-        closed += aut.judge("n" + std::to_string(i), now) != standing::open;
+      for (auto& node : nodes)
+        if (aut.contains(node)) {
+          ever_closed.insert(node);
+          ++closed;
+        }
       // Not a check for each step, because the test engine prints them all.
-      if (closed != aut.size() || closed > workers * 3 / 10)
-        CAF_FAIL(closed << " are closed in step " << step);
-      in_vain += closed;
+      if (closed > std::max<size_t>(1, nodes.size() * 3 / 10))
+        CAF_FAIL(closed << " nodes are quarantined");
     }
   }
 
   std::minstd_rand rng;
-  size_t bad_nodes;
+  size_t slots;
+  std::set<std::string> nodes;
+  std::function<behaviour(const std::string&)> behave;
   quarantine aut{quarantine_limits{}};
   quarantine::time_point now{1'000h};
+  quarantine::time_point submitted;
+  std::multimap<quarantine::time_point, attempt> running;
+  size_t waiting = 0;
+  size_t timers = 0;
   uint64_t last_task = 0;
-  std::deque<uint64_t> retries;
-  std::map<uint64_t, int> tries;
-  size_t swallowed = 0;
-  size_t in_vain = 0;
+  std::map<std::string, size_t> failures;
+  std::set<std::string> ever_closed;
 };
 
 } // namespace
 
-CAF_TEST(bad nodes swallow little and bad tasks close no good node for long) {
+CAF_TEST(a broken node is found however long failures and successes take) {
   for (auto seed : test::seeds(100)) { // COPPICE_SEED=<n> replays one.
     CAF_MESSAGE("seed " << seed);
     cluster x{seed};
-    x.run();
-    // Without quarantine, each bad node would swallow about 500 tasks. Of the
-    // 50,000 steps of all ten workers, bad tasks cost less than those of two.
-    CAF_REQUIRE(x.swallowed <= 60 * x.bad_nodes);
-    if (x.bad_nodes == 0)
-      CAF_REQUIRE(x.in_vain < 7'500);
+    auto bad = x.any_time();
+    auto good = std::max(x.any_time(), bad / 4);
+    x.behave = [&](auto& node) {
+      return behaviour{node == "n1", x.about(node == "n1" ? bad : good)};
+    };
+    x.run(10'000, [&] { return !x.ever_closed.empty(); });
+    CAF_REQUIRE(x.ever_closed == std::set<std::string>{"n1"});
+    CAF_REQUIRE_LESS_OR_EQUAL(x.failures["n1"], 5 + 3 * x.slots);
   }
+}
+
+CAF_TEST(work that fails everywhere quarantines no node) {
+  for (auto seed : test::seeds(50)) {
+    CAF_MESSAGE("seed " << seed);
+    cluster x{seed};
+    auto takes = x.any_time();
+    x.behave = [&](auto&) { return behaviour{true, x.about(takes)}; };
+    // The product has been working until just now.
+    for (auto& node : x.nodes)
+      x.aut.succeeded(node, {1, 1, ++x.last_task}, x.now - 1ms);
+    x.run(100);
+    CAF_REQUIRE(x.ever_closed.empty());
+    CAF_REQUIRE_EQUAL(x.waiting, 0u);
+  }
+}
+
+CAF_TEST(failures between successes rarely quarantine a healthy node) {
+  size_t runs = 0;
+  size_t wrong = 0;
+  for (auto seed : test::seeds(50)) {
+    cluster x{seed};
+    auto takes = x.any_time();
+    auto percent = 10 + x.rng() % 40;
+    x.behave = [&](auto&) {
+      return behaviour{x.rng() % 100 < percent, x.about(takes)};
+    };
+    x.run(300);
+    ++runs;
+    wrong += x.ever_closed.size();
+  }
+  // Five failures in a row would be about one for each run.
+  CAF_CHECK_LESS_OR_EQUAL(wrong, 2 + runs / 5);
 }
