@@ -42,18 +42,28 @@ const std::set<proto::Reason> reasons_of_tasks
 
 /// Without these, some rules would hold trivially.
 constexpr const char* rare_cases[] = {"adoption",
+                                      "change refused for a backlog",
                                       "confirmed limit",
+                                      "failure not retried by default",
                                       "gang with an input",
                                       "incomplete node list",
+                                      "loss retried by default",
                                       "manager lost after the check",
                                       "outdated result",
+                                      "overlap across shards",
                                       "regenerated node",
+                                      "replaced run",
                                       "replicas compared",
                                       "rerun piece",
                                       "resumed from a checkpoint",
                                       "resumed from restart files",
                                       "resumed gang",
-                                      "takeover"};
+                                      "run for a due time",
+                                      "run for an event from a pause",
+                                      "skipped run",
+                                      "takeover",
+                                      "waited for a retry",
+                                      "work that fails everywhere"};
 
 } // namespace
 

@@ -5,11 +5,13 @@
 
 #include "proto/task.pb.h"
 #include "tests/simulation/os/fibers.hpp"
+#include "tests/simulation/trigger_history.hpp"
 
 #include <algorithm>
 #include <deque>
 #include <filesystem>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -60,6 +62,7 @@ struct execution {
   /// Its worker has killed it because it had no lease.
   bool is_dropped = false;
   bool was_adopted = false;
+  bool has_saved = false;
   /// The node's WORKER, or an actor below it, was killed while the command ran.
   bool has_lost_executor = false;
 };
@@ -71,7 +74,7 @@ struct acknowledged_change {
   std::map<std::string, uint32_t> attempts;
 };
 
-/// Each user submits one task, distributed job or run.
+/// Each user submits one task, distributed job or run, or applies one trigger.
 struct user_record {
   /// Several users have the same name, which is not authenticated.
   std::string owner() const {
@@ -91,6 +94,11 @@ struct user_record {
   /// The piece that the user has tried to run again after its job had
   /// succeeded.
   std::string rerun_piece{};
+  std::optional<trigger_history> trigger{};
+  /// The ids of the trigger's runs that the user has seen.
+  std::set<std::string> runs{};
+  /// The due times and events of those runs.
+  std::set<std::string> firings{};
 };
 
 struct ledger {

@@ -103,6 +103,8 @@ std::optional<int> program::step() {
   if (steps_done_ < plan_.steps
       || (plan_.has(is_endless) && entry_.version == 0))
     return std::nullopt;
+  if (plan_.has(always_fails))
+    return 1;
   write_dated(folder_ / "out", std::string(entry_.number + 1, 'x'));
   return 0;
 }
@@ -117,6 +119,7 @@ std::optional<int> program::on_stop_signal() {
 }
 
 void program::save() {
+  entry_.has_saved = true;
   auto has_restart_files = !variable(resumes_variable).empty();
   auto file = has_restart_files ? (folder_ / "state").string()
                                 : variable(attempt_folder_variable) + "/saved";

@@ -32,6 +32,8 @@ struct program_plan {
     reports_no_progress = 256,
     /// Its first attempt exceeds `--ram`.
     needs_more_ram = 512,
+    /// It exits with 1 after its last step.
+    always_fails = 1024,
   };
 
   static constexpr int continue_code = 99;

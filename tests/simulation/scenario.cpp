@@ -7,10 +7,15 @@
 #include "runtime/invariant.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "tests/simulation/faults.hpp"
+#include "tests/simulation/overlap_rules.hpp"
+#include "tests/simulation/quarantine_rules.hpp"
 #include "tests/simulation/replica_rules.hpp"
+#include "tests/simulation/retry_rules.hpp"
 #include "tests/simulation/rules.hpp"
 #include "tests/simulation/status_rules.hpp"
 #include "tests/simulation/trace.hpp"
+#include "tests/simulation/trigger_rules.hpp"
+#include "tests/simulation/trigger_user.hpp"
 #include "tests/simulation/user.hpp"
 
 namespace coppice::sim {
@@ -92,6 +97,14 @@ void check_outputs(cluster& target, const user_record& user,
             + (stored ? "" : ": " + stored.error().message));
 }
 
+void check_trigger_runs(cluster& target, user_record& user, duration deadline) {
+  check_runs(target, user);
+  check_overlaps(target, user, deadline);
+  for (auto& id : user.runs)
+    for (auto& task : target.tasks_of({user.number, id}))
+      check_retries(user, task);
+}
+
 void check_task_list(cluster& target) {
   proto::Request request;
   request.mutable_list()->set_limit(1'000);
@@ -152,6 +165,12 @@ void run_scenario(const std::filesystem::path& folder) {
       sleep_for(start);
       act_as_user(target, generator, user);
     });
+  auto last_user = user_count + (current_seed() % 8 == 3 ? 2 : 1);
+  for (auto i = user_count + 1; i <= last_user; ++i)
+    spawn(this_process(), [&, &user = target.book.users[i] = {i}] {
+      sleep_for(between(2s, 4s)); // By then, all clocks show the first day.
+      act_as_trigger_user(target, user);
+    });
   spawn(this_process(), [&] { watch_node_list(target); });
   inject_faults(target, fault_time);
   auto deadline = now() + recovery_time;
@@ -169,7 +188,12 @@ void run_scenario(const std::filesystem::path& folder) {
   if (lost)
     lost->start();
   await_calm(target, deadline);
+  for (auto& [number, user] : target.book.users)
+    if (user.trigger)
+      check_trigger_runs(target, user, deadline);
   await_all_well(target, now() + 20s);
+  if (auto i = last_user + 1; current_seed() % 4 == 1)
+    check_typo_quarantines_nobody(target, target.book.users[i] = {i});
   sleep_for(1'500ms); // The tables are flushed after a second.
   for (auto& x : target.machines)
     x.kill();

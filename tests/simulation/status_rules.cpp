@@ -47,6 +47,7 @@ machine& lose_manager_when_well(cluster& target, duration deadline) {
   auto& victim = target.any_manager();
   record(whole_cluster, "the check passes, and " + victim.name() + " is lost");
   cover("case: manager lost after the check");
+  victim.is_disturbed = true;
   victim.kill();
   std::filesystem::remove_all(victim.config().data.dir);
   sleep_for(3s); // A leader without a majority has stepped down by then.

@@ -170,6 +170,9 @@ void add_split(draft& x) {
       split.add_items(item);
   split.set_max_failed(percent(50) ? "1" : "");
   split.set_keep_going(percent(30));
+  // Otherwise a failed piece rarely stops the others.
+  x.plan.traits
+    |= percent(20) ? uint32_t{program_plan::fails_first_attempt} : 0;
 }
 
 void add_gang(draft& x) {
@@ -240,7 +243,9 @@ proto::TaskSpec task_generator::draw_spec(uint32_t user) {
 proto::TaskSpec task_generator::draw_command(uint32_t user, bool is_job) {
   draft x{target_, is_job, draw_plan(user, is_job)};
   x.spec.set_kind("exec");
-  *x.spec.mutable_retry()->mutable_backoff() = to_proto(between(1ms, 1s));
+  // A backoff asks for the retry of failures.
+  if (percent(50))
+    *x.spec.mutable_retry()->mutable_backoff() = to_proto(between(1ms, 1s));
   *x.spec.mutable_retry()->mutable_max_backoff() = to_proto(1s);
   for (size_t i = 0; i < chances_.size(); ++i)
     if (percent(chances_[i]))
@@ -261,7 +266,10 @@ proto::TaskSpec task_generator::draw_run(uint32_t user) {
     job.mutable_task()->mutable_timeouts()->clear_attempt();
     job.mutable_task()->mutable_timeouts()->clear_warn_signal();
     job.mutable_task()->mutable_timeouts()->clear_warn_before();
-    job.mutable_task()->mutable_retry()->set_attempts(1 + below(2));
+    // As in a flow that was applied.
+    job.mutable_task()->mutable_retry()->set_once_by_default(true);
+    if (percent(60))
+      job.mutable_task()->mutable_retry()->set_attempts(1 + below(2));
     job.set_split(percent(25) && job.task().exec().nodes() == 0 ? "2" : "");
     if (i == 0)
       continue;

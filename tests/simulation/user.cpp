@@ -9,6 +9,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "tests/simulation/coverage.hpp"
+#include "tests/simulation/retry_rules.hpp"
 #include "tests/simulation/status_rules.hpp"
 #include "tests/simulation/trace.hpp"
 
@@ -47,7 +48,10 @@ public:
       await_moment();
       correct(true);
     }
-    if (await_end() != proto::SUCCEEDED && percent(40))
+    auto state = await_end();
+    for (auto& x : target_.tasks_of(self_))
+      check_retries(self_, x);
+    if (state != proto::SUCCEEDED && percent(40))
       retry();
     if (await_end() == proto::SUCCEEDED && self_.spec.has_split())
       rerun_piece();
@@ -159,7 +163,55 @@ private:
     request.mutable_retry()->add_ids(self_.id);
     request.mutable_retry()->set_fresh(!self_.spec.has_flow() && percent(30));
     self_.has_intervened = true;
-    send(request);
+    run_again(request);
+  }
+
+  /// Sends a retry, and waits for the end. Another task often waits for it too.
+  proto::Reply run_again(const proto::Request& retry) {
+    auto dependent = percent(60) ? submit_dependent() : "";
+    auto out = send(retry);
+    if (!dependent.empty()) {
+      proto::Request request;
+      request.mutable_hold()->add_ids(dependent);
+      request.mutable_hold()->set_resume(true);
+      send(request);
+      watch_dependent(dependent);
+    }
+    await_end();
+    return out;
+  }
+
+  /// Submits a paused task that waits for any end of the user's task.
+  /// @returns Its id; empty if the product has moved, or is at its cap.
+  std::string submit_dependent() {
+    proto::TaskSpec spec;
+    spec.set_kind("sleep");
+    spec.mutable_sleep();
+    spec.set_product(self_.spec.product());
+    spec.set_name("dependent");
+    spec.set_idempotency_key(make_idempotency_key());
+    spec.set_paused(true);
+    spec.add_after_any(self_.id);
+    proto::Request request;
+    request.mutable_submit()->add_specs(spec.SerializeAsString());
+    auto reply = send(request);
+    return reply.has_error() ? "" : reply.submit().items(0).id();
+  }
+
+  /// Checks for a while that *dependent* starts only after the user's task.
+  void watch_dependent(const std::string& dependent) {
+    proto::Request request;
+    request.mutable_get()->add_ids(dependent);
+    request.mutable_get()->add_ids(self_.id);
+    for (auto i = 0; i < 5; ++i) {
+      sleep_for(400ms);
+      auto found = target_.insist(request).get();
+      if (has_ended(found.items(1).task().state()))
+        return;
+      require(found.items(0).task().attempt() == 0, 10, self_.number,
+              dependent + " has started while its dependency runs again");
+      cover("case: waited for a retry");
+    }
   }
 
   /// Finds the first piece by the name of its job, and runs it again.
@@ -174,8 +226,7 @@ private:
     auto before = attempts_by_task();
     request.mutable_retry()->add_ids(self_.rerun_piece);
     request.mutable_retry()->set_fresh(true);
-    auto reply = send(request);
-    await_end();
+    auto reply = run_again(request);
     if (reply.has_error() || reply.retry().items(0).has_error())
       return;
     for (auto& [id, attempt] : attempts_by_task())
