@@ -12,7 +12,7 @@ import other_languages
 # The last commit before linting was introduced. Code that already existed in it is not checked.
 BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
 # A commit that has passed CI. Files that have not changed since then are not checked again.
-PASSED = "19fdf8a2f5b7758c0803af8d49e9553494a3c140"
+PASSED = "ce0332143e830d06b9450cde5bbd9212fab6f02a"
 
 
 def main() -> int:
