@@ -25,7 +25,7 @@ result<proto::Reply> ask_complete_nodes(client& cluster,
       return refusal(
         ec::not_leader,
         "the list of nodes is incomplete, because a leader is missing; "
-        "'coppice nodes --stale' shows what is known"
+        "'coppice nodes' shows what is known"
           + (notes.empty() ? "" : ". " + *notes.rbegin()));
     std::this_thread::sleep_for(std::chrono::milliseconds{100});
   }

@@ -67,8 +67,9 @@ std::string render_tokens(const proto::TokensReply& x, unix_ms now);
 /// Renders the table of `coppice nodes`.
 /// @param fleet Shows the nodes of this fleet, instead of the others and one
 ///              line for each fleet.
+/// @param is_stale The numbers of running attempts are unknown.
 std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
-                         const std::string& fleet = {});
+                         const std::string& fleet = {}, bool is_stale = false);
 
 /// Renders one line for each fleet, after an empty one; nothing if there is
 /// none.

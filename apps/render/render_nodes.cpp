@@ -140,7 +140,7 @@ render_fleets(const google::protobuf::RepeatedPtrField<proto::Fleet>& xs) {
 }
 
 std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
-                         const std::string& fleet) {
+                         const std::string& fleet, bool is_stale) {
   constexpr auto tls_column = 5;
   auto has_gpus = std::ranges::any_of(
     xs.nodes(), [](auto& x) { return x.resources().gpus() > 0; });
@@ -156,14 +156,14 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
     if (x.fleet() != fleet)
       continue;
     auto state = node_state_name(x);
-    rows.push_back(
-      {x.name(), state, render_age(x.changed_ms(), now),
-       render_age(x.heard_ms(), now), node_roles_of(x),
-       x.worker() ? std::to_string(x.leased()) + "/" + std::to_string(x.slots())
-                  : "",
-       x.version(), std::to_string(x.fenced()), std::to_string(x.incarnation()),
-       x.address(), x.host(), std::to_string(x.pid()), joined(x.labels()),
-       joined(x.kinds()), ram_cell(x), gpus_cell(x.resources())});
+    auto busy = is_stale ? "?" : std::to_string(x.leased());
+    rows.push_back({x.name(), state, render_age(x.changed_ms(), now),
+                    render_age(x.heard_ms(), now), node_roles_of(x),
+                    x.worker() ? busy + "/" + std::to_string(x.slots()) : "",
+                    x.version(), std::to_string(x.fenced()),
+                    std::to_string(x.incarnation()), x.address(), x.host(),
+                    std::to_string(x.pid()), joined(x.labels()),
+                    joined(x.kinds()), ram_cell(x), gpus_cell(x.resources())});
     rows.back().resize(rows.back().size() - (has_gpus ? 0 : 1));
     rows.back().push_back(x.resources().processors() == 0
                             ? ""

@@ -80,7 +80,7 @@ struct fixture {
 
   /// Returns the output of `coppice nodes` from *node*.
   static command_result nodes_at(const real_node& node) {
-    return run_coppice({"nodes", "--stale", "--connect", node.address()});
+    return run_coppice({"nodes", "--connect", node.address()});
   }
 
   std::string events() const {

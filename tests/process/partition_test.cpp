@@ -208,8 +208,7 @@ CAF_TEST(a host that is cut off is down until it is reached again) {
     CAF_CHECK(
       contains(said, "it was silent for longer than the keep-alive limit"));
     CAF_CHECK(eventually([&] {
-      auto peer
-        = run_coppice({"nodes", "--stale", "--connect", workers[1]->address()});
+      auto peer = run_coppice({"nodes", "--connect", workers[1]->address()});
       return peer.code == 0 && contains(peer.out, "down");
     }));
     net.heal();

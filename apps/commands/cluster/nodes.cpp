@@ -5,6 +5,7 @@
 #include "apps/cli/complete_nodes.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
+#include "runtime/request/request_rules.hpp"
 
 #include <algorithm>
 
@@ -23,8 +24,7 @@ struct nodes_order {
 void declare_nodes(po::options_description& x) {
   x.add_options()("json", "print one JSON object per line")(
     "fleet", text_value("NAME"), "list the nodes of this fleet")(
-    "stale",
-    "without a leader, show the connected node's last copy of the list");
+    "stale", "with --json: accept a list that may be out of date");
 }
 
 exit_code show_nodes(context& ctx, const nodes_order& what) {
@@ -33,10 +33,11 @@ exit_code show_nodes(context& ctx, const nodes_order& what) {
   request.mutable_nodes();
   proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.take_reply(what.stale ? ctx.cluster().ask(std::move(request))
-                                 : ask_complete_nodes(
-                                   ctx.cluster(), ctx.connection().patience),
-                      reply, code))
+  // The table shows what is unknown. JSON cannot: its numbers would be 0.
+  auto answer = what.json && !what.stale
+                  ? ask_complete_nodes(ctx.cluster(), ctx.connection().patience)
+                  : ctx.cluster().ask(std::move(request));
+  if (!ctx.take_reply(std::move(answer), reply, code))
     return code;
   if (!fleet.empty()
       && std::ranges::count(reply.nodes().fleets(), fleet, &proto::Fleet::name)
@@ -49,7 +50,8 @@ exit_code show_nodes(context& ctx, const nodes_order& what) {
     for (auto& note : reply.nodes().notes())
       ctx.complain(note);
   } else {
-    ctx.out << render_nodes(reply.nodes(), now_ms(), fleet);
+    ctx.out << render_nodes(reply.nodes(), now_ms(), fleet,
+                            is_incomplete(reply));
   }
   return code;
 }
@@ -78,7 +80,8 @@ const command nodes_command_info{
     "checkpoints that were rejected because their attempt had been replaced.\n"
     "\n"
     "Details on unhealthy nodes follow the list. While a leader is missing,\n"
-    "busy nodes would look idle, so the command fails without --stale.\n"
+    "the connected node shows its last copy of the list, with the age of that\n"
+    "copy and a ? for the running attempts. --json then needs --stale.\n"
     "\n"
     "Example: coppice nodes --json\n",
   .declare = declare_nodes,

@@ -248,6 +248,7 @@ CAF_TEST(the list of nodes shows who is there) {
     "ADDRESS  HOST  PID  LABELS  KINDS      RAM  CPU\n"
     "n1    healthy  1m     0s     worker  1/4   1.2.3    0       2            "
     "h:1      h     7    -       exec,noop\n");
+  CAF_CHECK(render_nodes(xs, now, "", true).find(" ?/4 ") != std::string::npos);
 }
 
 CAF_TEST(what a node has taken is said) {

@@ -64,8 +64,8 @@ def check_old_machine(x, new):
     eventually(lambda: REPLACED in x.first.log() and REPLACED in witness.log(), "the old machine is refused")
     assert x.first.log().count(REPLACED) == 1 and witness.log().count("is connected to manager a") == connections
     # It has no leader, so its list of nodes may be wrong.
-    x.refuses("--stale", "nodes", "--patience=100ms", "-c", x.first.address)
-    x.ask("nodes", "--stale", "-c", x.first.address, client="ann")
+    x.refuses("a leader is missing", "nodes", "--json", "--patience=100ms", "-c", x.first.address)
+    x.ask("nodes", "--json", "--stale", "-c", x.first.address, client="ann")
     assert new.address in saved(x, "ann")[0]
 
 

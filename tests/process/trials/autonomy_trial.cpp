@@ -200,8 +200,7 @@ void autonomy::be_away() {
 }
 
 void autonomy::look_at(const test::real_node& worker) {
-  auto said
-    = test::run_coppice({"nodes", "--stale", "--connect", worker.address()});
+  auto said = test::run_coppice({"nodes", "--connect", worker.address()});
   ++questions_;
   auto who = worker.name() + " ";
   expect(said.code == 0, who + "does not list the nodes: " + said.err);
@@ -231,9 +230,7 @@ void autonomy::kill_one() {
   auto returned = test::eventually([&] {
     auto now = victim().node_pid();
     auto asked = [&] {
-      return test::run_coppice(
-               {"nodes", "--stale", "--connect", victim().address()})
-        .code;
+      return test::run_coppice({"nodes", "--connect", victim().address()}).code;
     };
     return now && now != former && asked() == 0;
   });
