@@ -125,6 +125,20 @@ struct fixture : stored_data {
     CAF_CHECK(more.err.find("cap on unfinished tasks") != std::string::npos);
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// A paused trigger has an event in its backlog, a paused command will fail,
+  /// and a task has a satisfied dependency.
+  void check_format_29() {
+    start();
+    check_tasks(formats / "29/tasks.json", 3);
+    CAF_CHECK_EQUAL(coppice({"trigger", "resume", "shop/receipt"}).code, 0);
+    CAF_CHECK(
+      eventually([&] { return says({"logs", "shop/receipt"}, "a  b none"); }));
+    CAF_CHECK_EQUAL(coppice({"resume", "once"}).code, 0);
+    CAF_CHECK_EQUAL(coppice({"watch", "once"}).code, 1);
+    CAF_CHECK(says({"task", "once", "--json"}, R"("tries":1,)"));
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
 
 constexpr int64_t format_24_at = 1'798'692'335;
@@ -136,6 +150,8 @@ constexpr int64_t format_26_at = 1'798'731'721;
 constexpr int64_t format_27_at = 1'798'832'531;
 
 constexpr int64_t format_28_at = 1'798'957'945;
+
+constexpr int64_t format_29_at = 1'799'169'070;
 
 } // namespace
 
@@ -220,6 +236,18 @@ CAF_TEST(a backup of format 28 opens whole) {
   set_date(format_28_at);
   restore(formats / "28/backup.coppice.zst");
   check_format_28();
+}
+
+CAF_TEST(a data folder of format 29 opens whole) {
+  set_date(format_29_at);
+  unpack(formats / "29/data.tar.zst");
+  check_format_29();
+}
+
+CAF_TEST(a backup of format 29 opens whole) {
+  set_date(format_29_at);
+  restore(formats / "29/backup.coppice.zst");
+  check_format_29();
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
