@@ -10,6 +10,7 @@
 #include "config/node/options.hpp"
 #include "config/node/replica_records.hpp"
 #include "files/chunks/chunk_folder.hpp"
+#include "planning/triggers/restored_triggers.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/remains.hpp"
 #include "storage/backup/restore_group.hpp"
@@ -169,8 +170,8 @@ private:
       return member.as_failure();
     restore_options options;
     options.member = member.value();
-    options.terms
-      = {now_ms(), draw_number(), member.value(), config_.lease.duration};
+    options.terms = {now_ms(), draw_number(), member.value(),
+                     config_.lease.duration, record_missed_times};
     options.tables.environment.map_size_bytes = config_.storage.map_size_bytes;
     auto names = from_.group_names();
     for (size_t i = 0; i < names.size(); ++i) {

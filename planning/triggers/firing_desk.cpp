@@ -34,6 +34,8 @@ bool are_all_nodes_down(const table_view& view, const proto::Trigger& x) {
   return !own.empty() && std::ranges::none_of(own, &known_worker::healthy);
 }
 
+} // namespace
+
 proto::LastRun missed_run(const proto::Trigger& x, int64_t due,
                           const std::string& why) {
   proto::LastRun out;
@@ -43,8 +45,6 @@ proto::LastRun missed_run(const proto::Trigger& x, int64_t due,
   out.set_cause(why);
   return out;
 }
-
-} // namespace
 
 std::string firing_desk::find_obstacle(const table_view& view,
                                        const proto::Trigger& x) const {

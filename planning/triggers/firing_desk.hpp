@@ -12,6 +12,10 @@
 
 namespace coppice {
 
+/// Returns the last run of a trigger whose due time has passed without a run.
+proto::LastRun missed_run(const proto::Trigger& x, int64_t due,
+                          const std::string& why);
+
 /// The state that the planners of scheduled and event-driven firings share.
 struct firing_desk {
   /// Name of this node, for messages.

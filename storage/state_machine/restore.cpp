@@ -248,6 +248,8 @@ void restoration::begin(table_view& view) {
     put_shard(view, x);
   }
   restore_files(view, terms_.member);
+  if (terms_.before_skipping_triggers)
+    terms_.before_skipping_triggers(view, terms_.now_ms);
   pass_triggers(view, terms_.now_ms);
   side_effects effects;
   context ctx{view, now.state_ms, now.date_ms, effects};

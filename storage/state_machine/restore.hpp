@@ -25,6 +25,8 @@ struct restore_terms {
   uint64_t member = 0;
   /// How long a worker may continue an exclusive attempt without its manager.
   std::chrono::milliseconds lease{0};
+  /// Called before the due times up to `now_ms` are skipped, unless it is null.
+  void (*before_skipping_triggers)(table_view&, int64_t now_ms) = nullptr;
 };
 
 /// What a restore has found, in numbers of tasks.

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "planning/triggers/restored_triggers.hpp"
 #include "planning/triggers/trigger_planner.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
@@ -97,7 +98,8 @@ struct trigger_fixture {
   /// Simulates a restore from a backup.
   void restore() {
     write([this](table_view& view) {
-      state_machine::restoration{{now * 1'000, 1, 1, {}}}.begin(view);
+      state_machine::restoration{{now * 1'000, 1, 1, {}, record_missed_times}}
+        .begin(view);
     });
     new_leader();
   }

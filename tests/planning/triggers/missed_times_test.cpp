@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Due times of triggers that nodes start, while those nodes are away.
+// Due times that pass while nodes are away, or before a restore.
 
 #include "planning/triggers/definition_mirror.hpp"
 #include "planning/triggers/node_firings.hpp"
@@ -119,6 +119,18 @@ CAF_TEST(status names a trigger whose service had no node) {
   CAF_CHECK_EQUAL(
     text,
     "p/t missed its run at 01:00: its service db is not ready on any node");
+}
+
+CAF_TEST(status names a trigger that a restore has skipped) {
+  define("0 2 * * *", "");
+  pass(hour);
+  cluster.restore();
+  CAF_CHECK(warning().empty());
+  pass(2 * hour);
+  cluster.restore();
+  CAF_CHECK(warning().starts_with(
+    "p/t missed its run at 02:00: the cluster was restored"));
+  CAF_CHECK(cluster.started.empty());
 }
 
 CAF_TEST(a node reports a time that it has missed) {
