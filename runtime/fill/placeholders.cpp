@@ -23,7 +23,8 @@ bool is_value_name(std::string_view x) {
   auto is_of_column = [](char c) {
     return (c & 0x80) != 0 || is_name({&c, 1}, 1);
   };
-  if (x.starts_with("event."))
+  // Items have no default; with one they are refused instead of staying text.
+  if (x.starts_with("event.") || x.starts_with("item"))
     x = without_blanks(x.substr(0, x.find(default_mark)));
   return (is_name(x, x.size()) && is_plain_letter(x.front()))
          || (x.starts_with(item_field_prefix)

@@ -89,6 +89,9 @@ CAF_TEST(what makes no sense is refused with its name) {
   x.mutable_exec()->add_argv("{{itme}}");
   CAF_CHECK(complains(x, "exec.argv has '{{itme}}', which is not known"));
   x = job();
+  x.mutable_exec()->add_argv("{{item:-x}}");
+  CAF_CHECK(complains(x, "exec.argv has '{{item:-x}}', which is not known"));
+  x = job();
   x.mutable_split()->clear_items();
   x.mutable_split()->set_count(3);
   CAF_CHECK(complains(x, "split has no items"));
