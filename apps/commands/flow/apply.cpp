@@ -413,7 +413,7 @@ exit_code apply_all(context& ctx, apply_input order) {
     if (removes && answer
         && answer.value().error().code() == static_cast<uint32_t>(ec::conflict))
       answer.value().mutable_error()->mutable_message()->append(
-        "; --no-prune keeps what has left the files");
+        "; with --no-prune, the old definitions stay active beside the new");
     if (is_unchanged && !removes && answer && answer.value().has_error())
       warn_of_unrecorded_origins(ctx, answer.value().error());
     else if (!ctx.take_reply(std::move(answer), reply, code))
