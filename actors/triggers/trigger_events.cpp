@@ -31,6 +31,18 @@ constexpr size_t longest_text = 1'000;
 
 constexpr size_t longest_key = 256;
 
+/// Returns the event that a note will become, without its number and date.
+proto::Event event_of_note(const proto::NoteCommand& x) {
+  proto::Event event;
+  event.set_kind(proto::Event::NOTE);
+  event.set_name(x.name());
+  event.set_data(x.data());
+  event.set_by(x.by());
+  event.set_is_by_admin(x.is_by_admin());
+  *event.mutable_products() = x.products();
+  return event;
+}
+
 } // namespace
 
 caf::result<proto::Reply>
@@ -67,13 +79,14 @@ trigger_scheduler_state::on_emit(const proto::Request& asked) {
     if (!note.key().empty())
       note.set_key(member.value().name() + ": " + note.key());
   }
-  if (auto room = check_backlogs(note); !room && !find_key(note.key()))
+  auto event = event_of_note(note);
+  if (auto room = check_backlogs(event); !room && !find_key(note.key()))
     return refusal(room.error());
   auto promise = self->make_response_promise<proto::Reply>();
-  emit(std::move(note), [this, promise, event = x.name()](auto& said) mutable {
+  emit(std::move(note), [this, promise, event](auto& said) mutable {
     auto reply = said;
     if (reply.has_emit())
-      reply.mutable_emit()->set_awaited(is_awaited(event));
+      reply.mutable_emit()->set_awaited(is_accepted(event));
     promise.deliver(std::move(reply));
   });
   return promise;
@@ -177,15 +190,18 @@ trigger_scheduler_state::find_key(const std::string& key) const {
   return read && read.value() ? read.value() : keys.find(key);
 }
 
+bool trigger_scheduler_state::is_accepted(const proto::Event& event) const {
+  // Nodes do not get the events of members.
+  if (event.products().empty() && planner.is_awaited_by_nodes(event.name()))
+    return true;
+  auto read = store->read([&](const table_view& view, uint64_t) {
+    return planner.events().is_accepted(view, event);
+  });
+  return read && read.value();
+}
+
 result<>
-trigger_scheduler_state::check_backlogs(const proto::NoteCommand& x) const {
-  proto::Event event;
-  event.set_kind(proto::Event::NOTE);
-  event.set_name(x.name());
-  event.set_data(x.data());
-  event.set_by(x.by());
-  event.set_is_by_admin(x.is_by_admin());
-  *event.mutable_products() = x.products();
+trigger_scheduler_state::check_backlogs(const proto::Event& event) const {
   auto full = store->read([&](const table_view& view, uint64_t) {
     auto has_room = get_count(view, definition_count::backlog_bytes)
                     < options.max_backlog_bytes;

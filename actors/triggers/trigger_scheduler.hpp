@@ -185,8 +185,11 @@ struct trigger_scheduler_state {
   /// Returns the number of the event with this key.
   std::optional<uint64_t> find_key(const std::string& key) const;
 
+  /// Returns whether any trigger waits for an event, and accepts its sender.
+  bool is_accepted(const proto::Event& event) const;
+
   /// Checks that all triggers that wait for an event have room for it.
-  result<> check_backlogs(const proto::NoteCommand& x) const;
+  result<> check_backlogs(const proto::Event& event) const;
 
   /// Records the end of these runs, and notifies triggers that wait for it.
   /// @param f Called once, when that is durable.

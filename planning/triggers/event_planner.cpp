@@ -273,6 +273,18 @@ void event_planner::settled(const due_run& x, const run_fate& fate,
 
 // -- properties ---------------------------------------------------------------
 
+bool event_planner::is_accepted(const table_view& view,
+                                const proto::Event& event) const {
+  const auto* found = awaited_.find(event.name());
+  auto accepts = [&](auto& x) {
+    auto row = get_trigger(view, x.first);
+    return row
+           && may_start(event, product_of_flow(x.first),
+                        get_person(view, row->owner()));
+  };
+  return found && std::ranges::any_of(*found, accepts);
+}
+
 std::string event_planner::find_full(const table_view& view,
                                      const proto::Event& event,
                                      uint64_t most) const {

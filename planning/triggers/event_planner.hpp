@@ -62,6 +62,9 @@ public:
     return awaited_.find(event) != nullptr;
   }
 
+  /// Returns whether a trigger waits for an event, and accepts its sender.
+  bool is_accepted(const table_view& view, const proto::Event& event) const;
+
   /// Returns a trigger that would take an event, and has *most* or more in its
   /// backlog; empty if there is none.
   std::string find_full(const table_view& view, const proto::Event& event,

@@ -132,8 +132,9 @@ struct fixture : stored_data {
     start();
     check_tasks(formats / "29/tasks.json", 3);
     CAF_CHECK_EQUAL(coppice({"trigger", "resume", "shop/receipt"}).code, 0);
-    CAF_CHECK(
-      eventually([&] { return says({"logs", "shop/receipt"}, "a  b none"); }));
+    CAF_CHECK(eventually([&] {
+      return says({"logs", "shop/receipt"}, "a  b none");
+    }));
     CAF_CHECK_EQUAL(coppice({"resume", "once"}).code, 0);
     CAF_CHECK_EQUAL(coppice({"watch", "once"}).code, 1);
     CAF_CHECK(says({"task", "once", "--json"}, R"("tries":1,)"));

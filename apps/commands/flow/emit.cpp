@@ -53,7 +53,7 @@ exit_code emit(context& ctx, const proto::EmitRequest& what, bool json) {
     ctx.out << to_json(reply.emit()) << '\n';
   if (!reply.emit().awaited())
     ctx.err << "coppice: no trigger waits for " << printable(what.name())
-            << "\n";
+            << ", or accepts it from you\n";
   return code;
 }
 

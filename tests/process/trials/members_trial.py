@@ -233,7 +233,7 @@ print(uid, len(data))"""
 def check_events(x):
     """A trigger under an account takes events only from its owner and admins."""
     for who in "bo", "cy", "otto", "ann":
-        x.ask("emit", "go-ann", client=who)
+        assert json.loads(x.ask("emit", "go-ann", "--json", client=who)).get("awaited", False) == (who == "ann")
     (run,) = eventually(lambda: x.ask("tasks", "--owner=ann", "--name=t", "--state=succeeded", "--json").splitlines(),
                         "the run")
     assert x.ask("logs", json.loads(run)["id"]) == "3001\n"
