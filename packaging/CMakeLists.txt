@@ -32,7 +32,8 @@ install(FILES coppice.service DESTINATION lib/systemd/system COMPONENT program)
 install(PROGRAMS coppice-generator DESTINATION lib/systemd/system-generators COMPONENT program)
 install(FILES node.conf DESTINATION share/coppice COMPONENT program)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" DESTINATION share/doc/coppice RENAME copyright COMPONENT program)
-install(FILES "${PROJECT_SOURCE_DIR}/README.md" DESTINATION share/doc/coppice COMPONENT program)
+install(FILES "${PROJECT_SOURCE_DIR}/README.md" "${PROJECT_SOURCE_DIR}/CHANGELOG.md"
+  DESTINATION share/doc/coppice COMPONENT program)
 install(DIRECTORY "${PROJECT_SOURCE_DIR}/docs" "${PROJECT_SOURCE_DIR}/examples"
   DESTINATION share/doc/coppice USE_SOURCE_PERMISSIONS COMPONENT program PATTERN __pycache__ EXCLUDE)
 file(GLOB samples "${PROJECT_SOURCE_DIR}/config/*.conf")
