@@ -58,7 +58,8 @@ function Row({ x, leads, withGpus }) {
 export const FleetRow = ({ x }) => html`<tr><td><a class="state" href="#/nodes?fleet=${x.name}">
     <${Mark} state=${x.healthy ? 'healthy' : 'left'} />fleet ${x.name}</a></td>
   <td class="soft" colspan="3">${plural(x.healthy ?? 0, 'node')}${x.gone ? `, ${count(x.gone)} gone` : ''},
-    ${' '}${isStale() ? '?' : count(x.resources?.promisedSlots ?? 0)} of ${plural(x.slots ?? 0, 'slot')} taken</td></tr>`;
+    ${' '}${isStale() ? '?' : count(x.resources?.promisedSlots ?? 0)} of
+    ${' '}${plural(x.slots ?? 0, 'slot')} taken</td></tr>`;
 
 export function Nodes({ query }) {
   const live = useLive();
