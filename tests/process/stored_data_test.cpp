@@ -79,10 +79,15 @@ struct fixture : stored_data {
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
 
-  void check_format_26() {
+  /// @param is_restored A restore pauses the task that must never start twice.
+  void check_format_26(bool is_restored) {
     start();
     check_tasks(formats / "26/tasks.json", 4);
     CAF_CHECK(says({"task", "1.1.3", "--json"}, "RETRY_NEVER"));
+    CAF_CHECK_EQUAL(says({"task", "1.1.3", "--json"}, R"("paused":true)"),
+                    is_restored);
+    if (is_restored)
+      CAF_CHECK_EQUAL(coppice({"resume", "1.1.3"}).code, 0);
     CAF_CHECK(says({"explain", "1.1.3"}, "waits for task 1.1.2 to succeed"));
     CAF_CHECK(eventually([&] {
       return says({"explain", "1.1.4"}, "private queue");
@@ -206,13 +211,13 @@ CAF_TEST(a backup of format 25 opens whole) {
 CAF_TEST(a data folder of format 26 opens whole) {
   set_date(format_26_at);
   unpack(formats / "26/data.tar.zst");
-  check_format_26();
+  check_format_26(false);
 }
 
 CAF_TEST(a backup of format 26 opens whole) {
   set_date(format_26_at);
   restore(formats / "26/backup.coppice.zst");
-  check_format_26();
+  check_format_26(true);
 }
 
 CAF_TEST(a data folder of format 27 opens whole) {

@@ -234,9 +234,9 @@ CAF_TEST(stop asks other managers only if the request was forwarded) {
 
 CAF_TEST(commands do not act on an incomplete list of nodes) {
   using words = std::vector<std::string>;
-  for (auto& line :
-       {words{"drain", "--wait", "w1"}, words{"stop", "--wait", "w1"},
-        words{"forget", "--down"}, words{"environments"}, words{"nodes"}}) {
+  for (auto& line : {words{"drain", "--wait", "w1"},
+                     words{"stop", "--wait", "w1"}, words{"forget", "--down"},
+                     words{"environments"}, words{"nodes", "--json"}}) {
     std::atomic<int> polls{0};
     node.reset();
     node = std::make_unique<test::fake_node>(
