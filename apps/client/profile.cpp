@@ -43,9 +43,9 @@ std::string announced_file(const std::filesystem::path& credential) {
 }
 
 /// Locks the folder of a profile against other writers, Python included.
-/// @returns Nothing if *how* has LOCK_NB and the lock is taken. On a file
-/// system
-///          without such locks, the last writer wins.
+/// On a file system without such locks, the last writer wins.
+///
+/// @returns Nothing if *how* has LOCK_NB and the lock is taken.
 std::optional<unique_fd> lock_profile(const std::filesystem::path& credential,
                                       int how) {
   auto folder = credential.parent_path() / ".";
