@@ -12,7 +12,7 @@ TRAINING = """
 echo "$COPPICE_ATTEMPT $COPPICE_RANK from $(cat state)" >>"$LEDGER"
 [ $COPPICE_ATTEMPT != 3 ] || exit 0
 echo "rank-$COPPICE_RANK-$COPPICE_ATTEMPT" >state; echo "I am $COPPICE_RANK"
-until [ -e fail ]; do sleep 0.1; done; echo bad tensor; exit 7
+until [ -e fail$COPPICE_ATTEMPT ]; do sleep 0.1; done; echo bad tensor; exit 7
 """
 
 JOB = """#!/bin/bash
@@ -50,7 +50,7 @@ def ranks_fail_and_resume_together(binary, folder, port):
         x.await_health()
         x.refuses("start and stop together", "cancel", "train/1")
         eventually(lambda: "checkpoint" in x.task("train"), "a checkpoint", pause=0.1)
-        eventually(lambda: x.run("exec", "train/1", "--", "touch", "fail").returncode == 0, "exec", pause=0.1)
+        eventually(lambda: x.run("exec", "train/1", "--", "touch", "fail1").returncode == 0, "exec", pause=0.1)
         nodes = await_ranks(2)
         first = x.task("train")["attempts"][0]
         assert first["decidingRank"] == 1 and first["error"]["code"] == "exit_7", first
