@@ -81,6 +81,13 @@ struct fixture : test_coordinator_fixture<> {
     options.first_snapshot_pause = snapshot_pause;
     run = sys.spawn(native_run, options);
     consume_messages();
+    confirm_owner();
+  }
+
+  /// Stands in for the host's confirmations, which expire by the real clock.
+  void confirm_owner() {
+    self->send(run, still_owner{std::chrono::steady_clock::now() + 1h});
+    consume_messages();
   }
 
   /// Ends the instance as a crash of the node would.
@@ -95,6 +102,7 @@ struct fixture : test_coordinator_fixture<> {
       time -= step;
       sched.advance_time(step);
       consume_messages();
+      confirm_owner(); // The instance may just have loaded its state.
     }
   }
 
