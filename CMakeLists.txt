@@ -1,17 +1,23 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(STRINGS VERSION version)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS VERSION)
 project(coppice VERSION ${version} LANGUAGES C CXX)
 
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 16)
+  message(FATAL_ERROR "Coppice needs GCC 16, and ${CMAKE_CXX_COMPILER} is ${CMAKE_CXX_COMPILER_VERSION}.")
+endif()
+
 list(APPEND CMAKE_MODULE_PATH "${PROJECT_SOURCE_DIR}/cmake")
 
-set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_CXX_STANDARD 23)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
-set(CMAKE_C_STANDARD 11)
+# There are no modules, and a file that is scanned for them leaves the unity build.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 
 # A project that has this one in it wants the SDK only.
@@ -49,7 +55,6 @@ find_package(ZLIB REQUIRED)
 
 if(COPPICE_PRODUCT_DIR)
   coppice_import_product()
-  coppice_link_quickly()
   include(PrecompiledHeaders)
   add_subdirectory(examples)
 else()
@@ -64,6 +69,7 @@ else()
   add_subdirectory(storage)
   add_subdirectory(planning)
   add_subdirectory(config)
+  add_subdirectory(worker)
   add_subdirectory(actors)
   add_subdirectory(dashboard)
   add_subdirectory(gateway)

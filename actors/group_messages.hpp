@@ -66,7 +66,7 @@ struct group_roster {
   /// Set only for the cluster group.
   std::vector<proto::ShardRow> shards;
   /// Format of the group's tables.
-  uint32_t format = 1;
+  uint32_t format = 0;
   /// The members that vote.
   std::vector<uint64_t> voters{};
   /// Founders of the group "files"; set only for the cluster group.
@@ -86,7 +86,7 @@ struct cluster_facts {
   /// Number of shards.
   uint32_t shards = 1;
   /// Format of the cluster group's tables, which shards follow.
-  uint32_t format = 1;
+  uint32_t format = 0;
   limits_by_product limits{};
 };
 
@@ -160,6 +160,8 @@ using leader_listener = directory_actor::extend<caf::reacts_to<leader_address>>;
 /// decision, each with the sequence number of the job that has ended, or 0.
 struct run_news {
   std::vector<std::pair<task_id, uint64_t>> items;
+  /// The updates that name pieces.
+  std::vector<proto::RunNews> pieces{};
 };
 
 /// Listener for such runs.

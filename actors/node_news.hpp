@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/health/node_entry.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 #include "storage/tables/state_clock.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>

@@ -3,12 +3,8 @@
 
 #include "actors/replies.hpp"
 
-#include "runtime/text/utf8.hpp"
-
 #include <caf/error.hpp>
 #include <caf/sec.hpp>
-
-#include <utility>
 
 namespace coppice {
 
@@ -21,26 +17,6 @@ std::string say_silence(const caf::error& why) {
 }
 
 } // namespace
-
-void set_error(proto::Error& out, const error& x) {
-  out.set_code(static_cast<uint32_t>(x.code));
-  // It may contain a path, which need not be valid UTF-8.
-  out.set_message(to_valid_utf8(x.message));
-}
-
-error to_error(const proto::Error& x) {
-  return {static_cast<ec>(x.code()), x.message()};
-}
-
-proto::Reply refusal(const error& x) {
-  proto::Reply result;
-  set_error(*result.mutable_error(), x);
-  return result;
-}
-
-proto::Reply refusal(ec code, std::string message) {
-  return refusal(error{code, std::move(message)});
-}
 
 proto::Error unknown_outcome(const caf::error& why) {
   proto::Error result;

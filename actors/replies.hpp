@@ -6,6 +6,7 @@
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <caf/fwd.hpp>
@@ -14,18 +15,6 @@
 #include <string>
 
 namespace coppice {
-
-/// Writes *x* in the form that peers read.
-void set_error(proto::Error& out, const error& x);
-
-/// Reads an error from a peer. Unknown codes are kept.
-error to_error(const proto::Error& x);
-
-/// Returns a reply that refuses a request as a whole.
-proto::Reply refusal(const error& x);
-
-/// @copydoc refusal
-proto::Reply refusal(ec code, std::string message);
 
 /// Returns the error for a proposal whose outcome is unknown.
 proto::Error unknown_outcome(const caf::error& why);

@@ -4,7 +4,6 @@
 #include "apps/fleet_member.hpp"
 
 #include "actors/links/enrolment.hpp"
-#include "actors/worker/unsaved_work.hpp"
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/fleet_config.hpp"
 #include "config/node/node_credential.hpp"
@@ -12,6 +11,7 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/journal.hpp"
 #include "tls/invitation.hpp"
+#include "worker/folders/unsaved_work.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -30,8 +30,7 @@ std::filesystem::path kept_invitation_of(const node_config& x) {
 /// Creates the node's folder, and checks that this user owns it. In a shared
 /// folder such as /var/tmp, another user may have created it first.
 result<> make_home(const std::filesystem::path& dir) {
-  if (auto made = make_folders(dir.parent_path()); !made)
-    return made;
+  COPPICE_TRY(make_folders(dir.parent_path()));
   if (::mkdir(dir.c_str(), 0700) != 0 && errno != EEXIST)
     return file_refusal(dir, "cannot be created", errno);
   struct stat file_info {};

@@ -15,6 +15,7 @@
 #include "config/node/data_folder.hpp"
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
+#include "config/node/private_folders.hpp"
 #include "config/node/saved_managers.hpp"
 #include "gateway/gateway.hpp"
 #include "gateway/request_sender.hpp"
@@ -22,6 +23,7 @@
 #include "runtime/os/journal.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <sys/resource.h>
 #include <unistd.h>
@@ -70,6 +72,12 @@ result<> check_next_addresses(const node_config& running,
 int serve(node_config config, const node_environment& environment,
           const node_code& code, const program_call& call, uint64_t mark) {
   raise_file_limit();
+  // A container's volume may belong to somebody else, and be private anyway.
+  if (auto closed = close_folders(config); !closed) {
+    if (!config.worker.user.empty())
+      return complain(closed.error());
+    log::print(log::level::warn, "coppice node: " + closed.error().message);
+  }
   // Managers may have joined since the keeper read the list.
   std::ignore = load_saved_managers(config);
   node_start start;
@@ -183,10 +191,7 @@ result<> take_gateway_port(const node_config& x, const char* option,
   if (!x.node.roles.gateway || !where) {
     socket.reset();
   } else if (!socket) {
-    auto opened = listen_on(x, option, *where, replaced);
-    if (!opened)
-      return opened.error();
-    socket = std::move(opened.value());
+    socket = COPPICE_TRY(listen_on(x, option, *where, replaced));
   }
   return ok();
 }
@@ -194,17 +199,11 @@ result<> take_gateway_port(const node_config& x, const char* option,
 /// Checks that the ports of *x* are free, and opens the gateway's.
 result<> take_ports(const node_config& x,
                     const std::vector<unique_fd>& replaced, keeper_start& out) {
-  if (auto usable = listen_on(x, "node.listen", x.node.listen); !usable)
-    return usable.error();
+  COPPICE_TRY(listen_on(x, "node.listen", x.node.listen));
   if (x.node.roles.worker)
-    if (auto usable
-        = listen_on(x, "worker.service_listen", x.service_address());
-        !usable)
-      return usable.error();
-  if (auto done
-      = take_gateway_port(x, "http.listen", x.http.listen, replaced, out.http);
-      !done)
-    return done;
+    COPPICE_TRY(listen_on(x, "worker.service_listen", x.service_address()));
+  COPPICE_TRY(
+    take_gateway_port(x, "http.listen", x.http.listen, replaced, out.http));
   return take_gateway_port(x, "http.public", x.http.public_listen, replaced,
                            out.http_public);
 }
@@ -212,11 +211,9 @@ result<> take_ports(const node_config& x,
 result<> check_kinds(const node_code& code,
                      std::vector<std::string>& warnings) {
   for (auto& kind : code.kinds) {
-    auto warning = check_own_kind(kind.info);
-    if (!warning)
-      return warning.error();
-    if (!warning.value().empty())
-      warnings.push_back(warning.value());
+    auto warning = COPPICE_TRY(check_own_kind(kind.info));
+    if (!warning.empty())
+      warnings.push_back(warning);
   }
   return ok();
 }
@@ -256,8 +253,8 @@ void print_help() {
 
 int run_launcher_command(const std::vector<std::string>& args) {
   if (args.size() == 2 && args[0] == resume_flag)
-    return resume_launcher(std::atoi(args[1].c_str()));
-  if (args.empty() || (args[0] != adopts_flag && args[0] != adopts_logs_flag)) {
+    return resume_launcher(leading_number<int>(args[1]).value_or(0));
+  if (args.empty() || args[0] != adopts_logs_flag) {
     std::fputs("coppice launcher: only a node calls this\n", stderr);
     return usage;
   }

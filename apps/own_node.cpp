@@ -25,15 +25,10 @@ bool names_no_node(const node_arguments& x) {
 }
 
 result<std::filesystem::path> prepare_own_node() {
-  auto found = user_site();
-  if (!found)
-    return found.error();
-  auto& site = found.value();
+  auto site = COPPICE_TRY(user_site());
   const node_outline single{default_node_name(), site.data};
-  auto config = site.config ? *site.config : planned_config(site, single);
-  if (!config)
-    return config.error();
-  auto& x = config.value();
+  auto x
+    = COPPICE_TRY(site.config ? *site.config : planned_config(site, single));
   auto is_single = x.node.roles.manager && !x.cluster.has_saved_managers
                    && x.cluster.managers.empty();
   auto done = site.config ? ok() : write_config(site, single);
@@ -45,10 +40,8 @@ result<std::filesystem::path> prepare_own_node() {
 result<std::function<void()>> prepare_welcome(const node_config& x) {
   if (!x.node.roles.manager || !has_credential(x) || x.node.listen.port == 0)
     return std::function<void()>{};
-  auto admin = grant_own_user(x);
-  if (!admin)
-    return admin.error();
-  return std::function<void()>{[how = admin.value()] {
+  auto admin = COPPICE_TRY(grant_own_user(x));
+  return std::function<void()>{[how = admin] {
     // The new thread inherits this mask, so the node's signals never reach it.
     sigset_t all{};
     sigset_t before{};

@@ -11,6 +11,7 @@
 #include "apps/node_command.hpp"
 #include "apps/restore_command.hpp"
 #include "apps/slurm/slurm_command.hpp"
+#include "config/node/task_options.hpp"
 
 #include <fcntl.h>
 #include <google/protobuf/stubs/logging.h>
@@ -83,6 +84,11 @@ int run_program(int argc, char** argv, node_code code) {
     return run_check_command({argv + 2, argv + argc});
   if (word == "--version") {
     std::puts("coppice " COPPICE_VERSION);
+    return 0;
+  }
+  // For scripts/reference/generate.py, so the help does not list it.
+  if (word == "--export-task-options") {
+    std::fputs(export_task_options().c_str(), stdout);
     return 0;
   }
   if (word.empty() || word == "--help" || word == "-h"

@@ -11,11 +11,14 @@
 #include "config/node/replica_records.hpp"
 #include "files/chunks/chunk_folder.hpp"
 #include "planning/triggers/restored_triggers.hpp"
+#include "runtime/group_name.hpp"
+#include "runtime/text/strings.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/remains.hpp"
 #include "storage/backup/restore_group.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/tables/tables_transfer.hpp"
+#include "tls/saved_revocations.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -64,10 +67,7 @@ result<restore_plan> parse_restore(std::vector<std::string> args) {
     args.erase(args.begin() + static_cast<ptrdiff_t>(i));
     break;
   }
-  auto node = parse_node_arguments(args);
-  if (!node)
-    return node.error();
-  x.node = std::move(node.value());
+  x.node = COPPICE_TRY(parse_node_arguments(args));
   if (x.node.help)
     return x;
   if (x.file.empty())
@@ -98,16 +98,13 @@ public:
 
   result<> run() {
     auto& dir = config_.data.dir;
-    if (auto done = check_restorable(dir); !done)
-      return done;
-    if (auto done = make_folder(); !done)
-      return done;
+    COPPICE_TRY(check_restorable(dir));
+    COPPICE_TRY(make_folder());
     auto lock = lock_data_folder(dir, free_patience);
     if (!lock)
       return lock.as_failure();
     // A node may have started in the meantime.
-    if (auto done = check_restorable(dir); !done)
-      return done;
+    COPPICE_TRY(check_restorable(dir));
     std::error_code ignored;
     auto had_chunks = fs::exists(dir / chunks_folder_name, ignored);
     auto done = fill();
@@ -168,6 +165,9 @@ private:
     auto member = member_number(config_.data.dir, manager_tag(config_.node.id));
     if (!member)
       return member.as_failure();
+    auto revoked = tls::load_revocations(config_.tls_folder());
+    if (!revoked)
+      return revoked.as_failure();
     restore_options options;
     options.member = member.value();
     options.terms = {now_ms(), draw_number(), member.value(),
@@ -175,30 +175,27 @@ private:
     options.tables.environment.map_size_bytes = config_.storage.map_size_bytes;
     auto names = from_.group_names();
     for (size_t i = 0; i < names.size(); ++i) {
+      options.terms.revocations
+        = names[i] == cluster_group ? revoked.value() : proto::TrustRow{};
       auto counts = restore_group(from_, i, groups.value() / names[i], options);
       if (!counts)
         return counts.as_failure();
-      if (auto done
-          = record_replica(config_.data.dir, member.value(), names[i]);
-          !done)
-        return done;
+      COPPICE_TRY(record_replica(config_.data.dir, member.value(), names[i]));
       counts_.tasks += counts.value().tasks;
       counts_.unfinished += counts.value().unfinished;
       counts_.interrupted += counts.value().interrupted;
       std::ranges::copy(counts.value().paused,
                         std::back_inserter(counts_.paused));
     }
-    auto done = fill_chunks(tables_in_folder(groups.value(), names));
-    return done ? finish_restore(config_.data.dir) : done;
+    COPPICE_TRY(fill_chunks(tables_in_folder(groups.value(), names)));
+    return finish_restore(config_.data.dir);
   }
 
   result<> fill_chunks(const closed_tables& restored) {
-    auto rows = list_chunk_files(restored);
-    if (!rows)
-      return rows.error();
+    auto rows = COPPICE_TRY(list_chunk_files(restored));
     chunk_folder to{config_.data.dir / chunks_folder_name};
     std::vector<proto::FileObject> missing;
-    for (auto& x : rows.value()) {
+    for (auto& x : rows) {
       // The user may have kept the folder of chunks.
       auto done = to.read(x, 0, x.size()) ? ok() : restore_chunk_(to, x);
       if (!done && done.error().code != ec::not_found)
@@ -220,17 +217,13 @@ private:
   std::string missing_files_;
 };
 
-std::string count(uint64_t n, const char* what) {
-  return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
-}
-
 void describe(const backup_file& from) {
   auto& header = from.header();
   std::printf("the backup of %s, made by node %s with version %s: %s, %s\n",
               render_time(header.made_ms()).c_str(),
               printable(header.node()).c_str(),
               printable(header.version()).c_str(),
-              count(from.groups().size(), "group").c_str(),
+              plural(from.groups().size(), "group").c_str(),
               render_bytes(from.size()).c_str());
 }
 
@@ -238,21 +231,21 @@ void describe(const remains& from) {
   std::printf(
     "the data of one manager, %s; changes that only the other managers\n"
     "had are lost, and those managers are refused from now on\n",
-    count(from.group_names().size(), "group").c_str());
+    plural(from.group_names().size(), "group").c_str());
 }
 
 void report_paused(const std::vector<task_id>& ids) {
   std::printf("%s paused: work with --retry-on never may have run since the "
               "backup. Check each, then use 'coppice resume ID' or 'coppice "
               "cancel ID':\n",
-              count(ids.size(), "task").c_str());
+              plural(ids.size(), "task").c_str());
   for (auto& id : ids)
     std::printf("  %s\n", to_string(id).c_str());
 }
 
 void report(const node_config& config, const restore_counts& counts) {
   std::printf("%s restored to %s: %llu not ended, of which %llu were running\n",
-              count(counts.tasks, "task").c_str(),
+              plural(counts.tasks, "task").c_str(),
               printable(config.data.dir.string()).c_str(),
               static_cast<unsigned long long>(counts.unfinished),
               static_cast<unsigned long long>(counts.interrupted));
@@ -338,9 +331,10 @@ int run_restore_command(const std::vector<std::string>& args) {
       config.value());
   }
   auto backup = backup_file::open(x.file);
-  auto copy_chunk = [&](chunk_folder& to, const proto::FileObject& row) {
-    auto data = backup.value().read_chunk(row);
-    return data ? to.put(row, data.value()) : data.error();
+  auto copy_chunk
+    = [&](chunk_folder& to, const proto::FileObject& row) -> result<> {
+    auto data = COPPICE_TRY(backup.value().read_chunk(row));
+    return to.put(row, data);
   };
   return restore_from(backup, copy_chunk, config.value());
 }

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 # Each test is a short run, to notice when a benchmark breaks.
-coppice_link_quickly()
 
 # Micro benchmarks, one program per file. Run them from a release build.
 find_package(benchmark QUIET)

@@ -22,9 +22,9 @@ import time
 from collections.abc import Iterator
 from typing import Any
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/process/trials"))
-nodes = importlib.import_module("clocked_cluster")
-s3_servers = importlib.import_module("s3_servers")
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "tests/process"))
+nodes = importlib.import_module("harness.clocked_cluster")
+s3_servers = importlib.import_module("harness.s3_servers")
 
 MB = 1_000_000
 

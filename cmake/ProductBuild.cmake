@@ -6,7 +6,7 @@
 # the libraries and the program from the folder of `release`.
 
 set(coppice_libraries
-  options proto runtime tls files storage planning config actors dashboard http gateway apps sdk)
+  options proto runtime tls files storage planning config worker actors dashboard http gateway apps sdk)
 
 # Describes the product of this build folder for `coppice_import_product`.
 function(coppice_export_product)

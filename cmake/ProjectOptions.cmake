@@ -10,10 +10,11 @@ target_compile_options(coppice_options INTERFACE
   -Wall -Wextra -Wpedantic -Wundef -Werror
   $<$<COMPILE_LANGUAGE:CXX>:-Wnon-virtual-dtor -Woverloaded-virtual>
   -fno-omit-frame-pointer "-fmacro-prefix-map=${PROJECT_SOURCE_DIR}/=")
-if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
-  # False alarms of GCC 12 in std::string's operator+ (its bug 105651).
-  target_compile_options(coppice_options INTERFACE
-    -Wno-array-bounds -Wno-restrict -Wno-stringop-overflow)
+# CAF's macros number the types with __COUNTER__.
+target_compile_options(coppice_options INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-c2y-extensions>)
+if(NOT CMAKE_UNITY_BUILD)
+  # CAF's headers lack it. Other builds have it from the precompiled header.
+  target_compile_options(coppice_options INTERFACE -includestdint.h)
 endif()
 # Where many files are compiled as one, GCC takes each for a header, and the
 # constants of one file seem to be shadowed in the next.
@@ -23,6 +24,10 @@ target_compile_options(coppice_options INTERFACE
   $<$<AND:${unity},$<COMPILE_LANG_AND_ID:CXX,GNU>>:-Wno-subobject-linkage>)
 target_compile_definitions(coppice_options INTERFACE
   $<$<NOT:$<CONFIG:Release,None>>:_GLIBCXX_ASSERTIONS>)
+# A GCC that was built for an old glibc, as that of conda-forge, times waits by
+# the date. A clock that is set back would then stall the product.
+target_compile_definitions(coppice_options INTERFACE "$<$<CXX_COMPILER_ID:GNU>:\
+_GLIBCXX_USE_PTHREAD_COND_CLOCKWAIT;_GLIBCXX_USE_PTHREAD_MUTEX_CLOCKLOCK>")
 
 # Debian's hardening, with all symbols bound at the start. Its compilers make
 # position-independent programs anyway.
@@ -45,9 +50,6 @@ if(COPPICE_SANITIZE)
     add_compile_options(-fno-sanitize-recover=all
       -fno-sanitize=null,vptr,object-size,alignment)
   endif()
-  # GCC 12 invents uninitialised values in instrumented code.
-  target_compile_options(coppice_options INTERFACE
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
   string(REPLACE "," ";" sanitizers "${COPPICE_SANITIZE}")
   foreach(sanitizer IN LISTS sanitizers)
     string(TOUPPER "COPPICE_SANITIZE_${sanitizer}" macro)
@@ -61,15 +63,6 @@ function(coppice_add_layer name)
   add_library(coppice::${name} ALIAS coppice_${name})
   target_link_libraries(coppice_${name} PUBLIC coppice::options)
   coppice_use_headers(coppice_${name})
-endfunction()
-
-# Links the programs of this folder and those below with lld, if it is there,
-# which takes a quarter of the time.
-function(coppice_link_quickly)
-  find_program(COPPICE_LLD ld.lld)
-  if(COPPICE_LLD)
-    add_link_options(-fuse-ld=lld)
-  endif()
 endfunction()
 
 # A batch of actors takes 3 GiB to compile.

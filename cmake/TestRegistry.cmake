@@ -6,6 +6,15 @@
 set(COPPICE_TEST_LIST "${PROJECT_BINARY_DIR}/tests.tsv")
 file(WRITE "${COPPICE_TEST_LIST}" "")
 
+# The tools that must come before Debian's older ones in the PATH of a test.
+file(MAKE_DIRECTORY "${PROJECT_BINARY_DIR}/tools")
+foreach(name cc c++ gcc g++ cmake ctest node)
+  find_program(COPPICE_TOOL_${name} ${name})
+  if(COPPICE_TOOL_${name})
+    file(CREATE_LINK "${COPPICE_TOOL_${name}}" "${PROJECT_BINARY_DIR}/tools/${name}" SYMBOLIC)
+  endif()
+endforeach()
+
 # CTest starts the longest tests first, and counts a busy one as several.
 set(COPPICE_BUSY_TEST_SLOTS 3)
 set(durations "${CMAKE_CURRENT_LIST_DIR}/../tests/durations.txt")
@@ -61,7 +70,8 @@ function(coppice_add_test name)
   math(EXPR dump_after "${arg_TIMEOUT} - 30")
   # Debian's Python has the modules that tests need, and starts faster than a shim.
   set_property(TEST ${name} PROPERTY ENVIRONMENT_MODIFICATION
-    "COPPICE_DUMP_AFTER=set:${dump_after}" PATH=path_list_prepend:/usr/bin)
+    "COPPICE_DUMP_AFTER=set:${dump_after}" PATH=path_list_prepend:/usr/bin
+    "PATH=path_list_prepend:${PROJECT_BINARY_DIR}/tools")
   if(arg_NEEDS)
     add_dependencies(coppice_${label}_tests ${arg_NEEDS})
   endif()

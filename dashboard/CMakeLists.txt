@@ -65,4 +65,7 @@ add_custom_command(
   DEPENDS embed.cmake "${list}" ${sources}
   VERBATIM)
 coppice_add_layer(dashboard "${generated}")
+# Each file is one string literal.
+set_source_files_properties("${generated}" PROPERTIES
+  COMPILE_OPTIONS -Wno-overlength-strings SKIP_PRECOMPILE_HEADERS ON)
 set_property(GLOBAL PROPERTY COPPICE_HAS_DASHBOARD "${has_dashboard}")

@@ -7,6 +7,7 @@
 #include "files/file_scan.hpp"
 #include "files/target_folder.hpp"
 #include "files/tree_writer.hpp"
+#include "proto/command.pb.h"
 #include "runtime/files/manifest.hpp"
 #include "runtime/task/attempt_key.hpp"
 
@@ -25,9 +26,13 @@ class work_disk;
 /// Name of the checkpoint in the folder of an attempt, and in its tree.
 inline constexpr auto checkpoint_entry = "checkpoint";
 
-/// Name of the working subfolder of a command that has files. Restart files are
-/// stored under the same name in a checkpoint's tree.
+/// Name of the working folder in the folder of an attempt, and in the tree of a
+/// checkpoint.
 inline constexpr auto work_entry = "work";
+
+/// Why a user does not get the outputs of a command that has declared none.
+inline constexpr auto undeclared_text
+  = "only owners and operators can read files that are not declared as outputs";
 
 /// Returns the path of an entry of a checkpoint's tree, relative to the folder
 /// in which the command works; empty for that folder itself.
@@ -55,9 +60,13 @@ struct attempt_context {
   /// If set, overrides the attempt number in *key*, because a new attempt may
   /// take over the running command.
   std::shared_ptr<const std::atomic<uint32_t>> number{};
-};
 
-using path_patterns = std::vector<std::string>;
+  /// The task has `reuse`, so its outputs get `StoredTree::content`.
+  bool is_reusable = false;
+
+  /// The number of a rank whose files are merged with those of its gang.
+  std::optional<uint32_t> rank{};
+};
 
 /// Reads a manifest through the cache, if *how* has one.
 result<std::shared_ptr<const manifest>>
@@ -67,13 +76,14 @@ cached_manifest(const file_access& how, const std::string& tree);
 result<> complete_spec(const file_access& how, proto::TaskSpec& spec);
 
 /// Calls `complete_spec`, then downloads the inputs into the working folder.
-/// @param replaced Patterns of the restart files and outputs in the checkpoint.
-///                 Matching inputs are skipped, because the command may have
-///                 deleted them.
+/// @param replaced What the checkpoint has; see `is_covered_input`. These
+///                 inputs are skipped: the command may have deleted them.
+/// @param placed If set, gets the inputs.
 /// @pre *how* has a cache.
 result<> fetch_inputs(const file_access& how, const attempt_context& at,
                       proto::TaskSpec& spec,
-                      const path_patterns& replaced = {});
+                      const proto::CheckpointInfo& replaced = {},
+                      std::shared_ptr<const manifest>* placed = nullptr);
 
 /// Downloads *files* into the working folder.
 result<> fetch_into_work(const file_access& how, const attempt_context& at,
@@ -93,12 +103,26 @@ result<> store_outputs(const file_access& how, const attempt_context& at,
                        const proto::TaskFiles& files,
                        std::vector<std::string>& warnings);
 
+/// Stores what a command without declared outputs has written, as its outputs:
+/// all of it, or none if that exceeds the lower limits for such files.
+result<> store_undeclared(file_access how, const attempt_context& at,
+                          const std::vector<scanned_file>& xs);
+
 /// Returns whether *x* says that the command has not written an output.
 bool is_missing_output(const error& x);
 
 /// Returns whether, after this error of `store_outputs`, the command has
 /// written an output that is not in the store.
 bool left_outputs_unstored(const error& x);
+
+/// Returns the error of `store_outputs` with which a task has failed. The task
+/// stores only the message, so the cause is derived from its wording.
+error restore_output_error(const std::string& stored_message);
+
+/// Attaches a stored tree to the attempt.
+result<proto::StoreFilesReply> attach_tree(const file_access& how,
+                                           const attempt_context& at,
+                                           proto::AttachFilesRequest x);
 
 /// Uploads files and attaches their tree to the attempt.
 result<stored_files>

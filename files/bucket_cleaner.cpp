@@ -51,30 +51,23 @@ result<sorted_marks> read_marks(const file_access& how,
   std::vector<std::string> names;
   std::string token;
   do {
-    auto page
-      = s3::list_keys(bucket, token, marks_folder, how.keys, how.is_cancelled);
-    if (!page)
-      return page.error();
-    for (auto& key : page.value().keys)
+    auto page = COPPICE_TRY(
+      s3::list_keys(bucket, token, marks_folder, how.keys, how.is_cancelled));
+    for (auto& key : page.keys)
       if (auto folder = key_of_mark(bucket, ""); key.starts_with(folder))
         names.push_back(key.substr(folder.size()));
-    token = page.value().next;
+    token = page.next;
   } while (!token.empty());
   // Read the tables after listing the bucket, because a mark is recorded in the
   // tables before it is written to the bucket.
-  auto state = query_store(how, {});
-  if (!state)
-    return state.error();
-  return sort_marks(names, state.value().head(), number,
-                    wall_time_for_marks_ms());
+  auto state = COPPICE_TRY(query_store(how, {}));
+  return sort_marks(names, state.head(), number, wall_time_for_marks_ms());
 }
 
 result<> replace_mark(const file_access& how, const proto::Bucket& bucket,
                       proto::BucketMark mark) {
-  auto found = read_marks(how, bucket, mark.bucket());
-  if (!found)
-    return found.error();
-  auto& older = found.value().own;
+  auto found = COPPICE_TRY(read_marks(how, bucket, mark.bucket()));
+  auto& older = found.own;
   constexpr std::string_view text = "A Coppice cluster uses this folder.\n";
   sha256 sum;
   sum.update(text);
@@ -96,10 +89,8 @@ result<> replace_mark(const file_access& how, const proto::Bucket& bucket,
 
 result<> check_no_other_cluster(const file_access& how,
                                 const proto::Bucket& bucket, uint32_t number) {
-  auto found = read_marks(how, bucket, number);
-  if (!found)
-    return found.error();
-  if (found.value().foreign.empty())
+  auto found = COPPICE_TRY(read_marks(how, bucket, number));
+  if (found.foreign.empty())
     return ok();
   auto store
     = (bucket.folder().empty() ? "s3://" + bucket.name() : bucket.folder())
@@ -108,7 +99,7 @@ result<> check_no_other_cluster(const file_access& how,
                "another cluster uses " + store + s3::folder_of(bucket)
                  + ", so nothing is deleted there; if that cluster no longer "
                    "exists, remove its marker file "
-                 + store + key_of_mark(bucket, found.value().foreign.back())};
+                 + store + key_of_mark(bucket, found.foreign.back())};
 }
 
 /// Deletes the keys whose ticket is older than *least_ticket_ms* and that have
@@ -124,12 +115,10 @@ result<> delete_orphans(const file_access& how, const proto::Bucket& bucket,
       orphans.insert(key);
       request.add_find(x->id());
     }
-  auto rows = query_store(how, std::move(request));
-  if (!rows)
-    return rows.error();
+  auto rows = COPPICE_TRY(query_store(how, std::move(request)));
   // Ignore the bucket number: two entries may be the same bucket at different
   // addresses.
-  for (auto& row : rows.value().objects())
+  for (auto& row : rows.objects())
     if (row.bucket() != 0)
       orphans.erase(s3::key_of(bucket, row));
   std::vector<s3::call> calls;
@@ -163,13 +152,9 @@ result<> clean_bucket(const file_access& how, const proto::Bucket& bucket,
 result<>
 mark_buckets(const file_access& how, std::chrono::milliseconds lasts,
              const std::function<bool(const proto::Bucket&)>& is_wanted) {
-  auto state = query_store(how, {});
-  if (!state)
-    return state.error();
+  auto state = COPPICE_TRY(query_store(how, {}));
   result<> out = ok();
-  if (!state.value().keeps_marks())
-    return out;
-  auto& head = state.value().head();
+  auto& head = state.head();
   std::random_device source;
   for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
        ++number) {
@@ -216,10 +201,7 @@ result<> delete_erased(const file_access& how, const proto::FilesHead& head,
 }
 
 result<> clean_buckets(const file_access& how, bool includes_former_folders) {
-  auto began = read_store(how);
-  if (!began)
-    return began.error();
-  auto& [now_ms, grace_ms, head, keeps_marks, takes_parts] = began.value();
+  auto [now_ms, grace_ms, head, takes_parts] = COPPICE_TRY(read_store(how));
   if (head.buckets().empty())
     return ok();
   proto::SweepFilesCommand close;
@@ -231,8 +213,7 @@ result<> clean_buckets(const file_access& how, bool includes_former_folders) {
   for (uint32_t number = 1; std::cmp_less_equal(number, head.buckets_size());
        ++number) {
     auto& bucket = bucket_by_number(head, number);
-    if (bucket.owner() != head.owner()
-        && !(includes_former_folders && keeps_marks))
+    if (bucket.owner() != head.owner() && !includes_former_folders)
       continue;
     if (auto okay = clean_bucket(how, bucket, number, close.least_ticket_ms());
         !okay && (out || out.error().code != ec::conflict))

@@ -8,6 +8,7 @@
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/input_update.hpp"
+#include "runtime/files/rank_merge.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
@@ -19,13 +20,11 @@ namespace coppice {
 
 namespace {
 
-constexpr std::string_view conflict_text
-  = "both the command and the new input have changed ";
-
-/// Returns whether *path*, or a folder above it, is left out of the outputs.
-bool is_in_excluded(const proto::TaskFiles& files, std::filesystem::path path) {
-  for (; !files.excludes().empty() && !path.empty(); path = path.parent_path())
-    for (auto& pattern : files.excludes())
+/// Returns whether *path*, or a folder above it, is excluded.
+bool is_in_excluded(const proto::CheckpointInfo& x,
+                    std::filesystem::path path) {
+  for (; !x.excludes().empty() && !path.empty(); path = path.parent_path())
+    for (auto& pattern : x.excludes())
       if (is_excluded(pattern, path))
         return true;
   return false;
@@ -43,67 +42,86 @@ result<manifest> read_merged_manifest(const file_access& how,
                                       const std::vector<std::string>& trees) {
   manifest out;
   for (auto& tree : trees) {
-    auto one = cached_manifest(how, tree);
-    if (!one)
-      return one.error();
-    out.insert(out.end(), one.value()->begin(), one.value()->end());
+    auto one = COPPICE_TRY(cached_manifest(how, tree));
+    out.insert(out.end(), one->begin(), one->end());
   }
   sort_manifest(out);
   return out;
 }
 
-std::vector<std::string> covered_patterns(const proto::CheckpointInfo& x,
-                                          const proto::TaskFiles& files) {
-  auto& resume = x.resume().empty() ? files.resume() : x.resume();
-  std::vector<std::string> out{resume.begin(), resume.end()};
-  // A checkpoint that a script saves itself contains no outputs.
-  if (!resume.empty())
-    out.insert(out.end(), x.outputs().begin(), x.outputs().end());
+proto::CheckpointInfo saved_part(const proto::TaskFiles& files) {
+  proto::CheckpointInfo out;
+  *out.mutable_resume() = files.resume();
+  if (std::ranges::count(files.resume(), ".") == 0) {
+    out.add_resume(".");
+    *out.mutable_excludes() = files.excludes();
+  }
   return out;
 }
 
-std::vector<std::string> saved_patterns(const proto::TaskFiles& files) {
-  proto::CheckpointInfo all;
-  *all.mutable_outputs() = files.outputs();
-  return covered_patterns(all, files);
+proto::CheckpointInfo covered_part(const proto::CheckpointInfo& x,
+                                   const proto::TaskFiles& files) {
+  auto out = x;
+  if (std::ranges::count(x.resume(), ".") > 0)
+    return out;
+  // Checkpoints of 0.13 and earlier have only restart files and outputs.
+  if (x.resume().empty())
+    *out.mutable_resume() = files.resume();
+  if (std::ranges::count(out.resume(), ".") == 0)
+    *out.mutable_excludes() = files.excludes();
+  return out;
 }
 
-bool is_covered_input(const proto::TaskFiles& files,
-                      const std::vector<std::string>& patterns,
+bool is_covered_input(const proto::CheckpointInfo& part,
                       const std::string& path) {
-  return std::ranges::any_of(patterns, [&](auto& pattern) {
-    // Excluded outputs are not saved in a checkpoint.
-    auto selects = [&](auto& x) { return is_selected(x, path); };
-    return (selects(pattern) && std::ranges::count(files.resume(), pattern) > 0)
-           || ((selects(pattern)
-                || std::ranges::any_of(companions_of(pattern), selects))
-               && !is_in_excluded(files, path));
-  });
+  auto is_saved = [&](const std::string& pattern) {
+    return is_selected(pattern, path) && !is_in_excluded(part, path);
+  };
+  // The excludes do not apply to restart files.
+  auto is_resumed = [&](const std::string& pattern) {
+    return pattern == "." ? is_saved(pattern) : is_selected(pattern, path);
+  };
+  return std::ranges::any_of(part.resume(), is_resumed)
+         || (!part.resume().empty()
+             && std::ranges::any_of(part.outputs(), is_saved));
 }
 
-result<manifest> read_updated_checkpoint(const file_access& how,
-                                         const proto::CheckpointHead& x,
-                                         const proto::TaskFiles& files,
-                                         std::vector<std::string>& updated) {
-  auto saved = read_manifests(how, {x.tree()});
-  if (!saved)
-    return saved.error();
-  auto& out = saved.value().front();
+void repeat_named_files(const std::string& path, manifest& xs) {
+  if (path.empty() || !stays_inside(path))
+    return;
+  auto place = join_paths(work_entry, tidy_path(path));
+  const std::string_view top = checkpoint_entry;
+  for (size_t i = 0, n = xs.size(); i < n; ++i)
+    if (auto x = xs[i];
+        x.kind() == proto::FileEntry::FILE && x.path().starts_with(top)) {
+      x.set_path(place + x.path().substr(top.size()));
+      xs.push_back(std::move(x));
+    }
+  sort_manifest(xs);
+}
+
+result<manifest>
+read_updated_checkpoint(const file_access& how, const proto::CheckpointHead& x,
+                        const proto::TaskFiles& files,
+                        std::vector<std::string>& updated, uint32_t rank) {
+  auto saved = COPPICE_TRY(read_manifests(how, {x.tree()}));
+  auto& out = saved.front() = unpack_rank_files(rank, std::move(saved.front()));
+  repeat_named_files(x.info().named().path(), out);
   auto& old = x.info().inputs();
   auto now = copied_trees(files);
   if (x.info().resume().empty() || std::ranges::equal(old, now))
     return std::move(out);
-  auto before = read_merged_manifest(how, {old.begin(), old.end()});
-  auto after = before ? read_merged_manifest(how, now) : before.error();
-  if (!after)
-    return after.error();
-  auto patterns = covered_patterns(x.info(), files);
+  auto before
+    = COPPICE_TRY(read_merged_manifest(how, {old.begin(), old.end()}));
+  auto after = COPPICE_TRY(read_merged_manifest(how, now));
+  auto part = covered_part(x.info(), files);
   auto done = update_inputs(
-    {std::move(before.value()), std::move(after.value())}, work_entry,
-    [&](auto& path) { return is_covered_input(files, patterns, path); }, out);
+    {std::move(before), std::move(after)}, work_entry,
+    [&](auto& path) { return is_covered_input(part, path); }, out);
   if (!done.conflicts.empty())
     return error{ec::conflict,
-                 std::string{conflict_text} + format_path_list(done.conflicts)
+                 "both the command and the new input have changed "
+                   + format_path_list(done.conflicts)
                    + "; send the old version, or drop the checkpoint with "
                      "'coppice retry --fresh'"};
   updated = std::move(done.updated);
@@ -111,12 +129,13 @@ result<manifest> read_updated_checkpoint(const file_access& how,
 }
 
 bool is_input_conflict(const error& x) {
-  return x.message.starts_with(conflict_text);
+  return x.code == ec::conflict;
 }
 
 result<> check_new_inputs(const file_access& how, proto::CheckpointHead x,
                           const files_change& change) {
-  if (x.tree().empty() || change.before.resume().empty())
+  if (x.tree().empty()
+      || (change.before.resume().empty() && x.info().resume().empty()))
     return ok();
   // Without this record, no worker would update the checkpoint.
   auto is_of_older_worker = x.info().resume().empty();
@@ -126,8 +145,7 @@ result<> check_new_inputs(const file_access& how, proto::CheckpointHead x,
       x.mutable_info()->add_inputs(tree);
   }
   std::vector<std::string> updated;
-  if (auto read = read_updated_checkpoint(how, x, change.after, updated); !read)
-    return read.error();
+  COPPICE_TRY(read_updated_checkpoint(how, x, change.after, updated));
   if (is_of_older_worker && !updated.empty())
     return error{
       ec::conflict,

@@ -20,29 +20,32 @@ namespace coppice {
 result<manifest> read_merged_manifest(const file_access& how,
                                       const std::vector<std::string>& trees);
 
-/// Returns the path patterns for which the checkpoint's files replace the
-/// inputs.
-std::vector<std::string> covered_patterns(const proto::CheckpointInfo& x,
-                                          const proto::TaskFiles& files);
+/// Returns the `resume` and `excludes` of a checkpoint that is saved with
+/// *files*.
+proto::CheckpointInfo saved_part(const proto::TaskFiles& files);
 
-/// Returns the same for a checkpoint that has all restart files and outputs.
-std::vector<std::string> saved_patterns(const proto::TaskFiles& files);
+/// Returns the same for a stored checkpoint, which an older worker may have
+/// saved.
+proto::CheckpointInfo covered_part(const proto::CheckpointInfo& x,
+                                   const proto::TaskFiles& files);
 
-/// Returns whether the input at *path* is skipped because it matches
-/// *patterns*, the result of `covered_patterns`.
-bool is_covered_input(const proto::TaskFiles& files,
-                      const std::vector<std::string>& patterns,
+/// Returns whether a checkpoint replaces the input at *path*.
+/// @param part From `saved_part` or `covered_part`.
+bool is_covered_input(const proto::CheckpointInfo& part,
                       const std::string& path);
+
+/// Adds the files that a command has named at their *path* in its folder.
+void repeat_named_files(const std::string& path, manifest& xs);
 
 /// Returns the files of a checkpoint, with the inputs of *files* in place of
 /// the copies of older inputs.
 /// @param updated Gets the paths that differ from the stored ones.
 /// @returns An error for which `is_input_conflict` holds if the command has
 ///          changed such a copy.
-result<manifest> read_updated_checkpoint(const file_access& how,
-                                         const proto::CheckpointHead& x,
-                                         const proto::TaskFiles& files,
-                                         std::vector<std::string>& updated);
+result<manifest>
+read_updated_checkpoint(const file_access& how, const proto::CheckpointHead& x,
+                        const proto::TaskFiles& files,
+                        std::vector<std::string>& updated, uint32_t rank = 0);
 
 bool is_input_conflict(const error& x);
 

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "files/tree_reader.hpp"
 #include "runtime/dispatch/recent_files.hpp"
 #include "runtime/files/manifest.hpp"
 
@@ -71,6 +72,9 @@ public:
 
   /// The recently cached trees, which the worker reports to the scheduler.
   const std::shared_ptr<recent_files> recent = std::make_shared<recent_files>();
+
+  /// Keeps the pages in which pieces find their items and files.
+  tree_reader trees;
 
 private:
   /// Marks an object as most recently used.

@@ -33,10 +33,8 @@ result<uint32_t> mark_group(const file_access& how, const std::string& group,
   proto::Request request;
   request.mutable_file_marks()->set_group(group);
   for (;;) {
-    auto reply = send_one_request(how, request);
-    if (!reply)
-      return reply.error();
-    auto& x = reply.value().file_marks();
+    auto reply = COPPICE_TRY(send_one_request(how, request));
+    auto& x = reply.file_marks();
     for (auto& tree : x.trees())
       out.push_back(stable_hash(tree));
     if (x.next().empty())
@@ -47,12 +45,9 @@ result<uint32_t> mark_group(const file_access& how, const std::string& group,
 
 result<tree_marks> mark_trees_of_all_groups(const file_access& how) {
   tree_marks out;
-  auto shards = mark_group(how, cluster_group, out);
-  if (!shards)
-    return shards.error();
-  for (uint32_t i = 0; i < shards.value(); ++i)
-    if (auto okay = mark_group(how, shard_group(i), out); !okay)
-      return okay.error();
+  auto shards = COPPICE_TRY(mark_group(how, cluster_group, out));
+  for (uint32_t i = 0; i < shards; ++i)
+    COPPICE_TRY(mark_group(how, shard_group(i), out));
   std::ranges::sort(out);
   return out;
 }
@@ -104,17 +99,14 @@ result<> sweep_objects_of_kind(const file_access& how, object_kind kind,
   proto::SweepFilesRequest request;
   request.set_loose_after(std::string(1, static_cast<char>(kind)));
   for (;;) {
-    auto loose = query_store(how, request);
-    if (!loose)
-      return loose.error();
-    auto& xs = *loose.value().mutable_objects();
+    auto loose = COPPICE_TRY(query_store(how, request));
+    auto& xs = *loose.mutable_objects();
     while (!xs.empty() && !is_object_id(xs.rbegin()->id(), kind))
       xs.RemoveLast();
     if (xs.empty())
       return ok();
-    for (auto& command : plan_sweep_commands(loose.value(), marks, began))
-      if (auto okay = change_store(how, std::move(command)); !okay)
-        return okay;
+    for (auto& command : plan_sweep_commands(loose, marks, began))
+      COPPICE_TRY(change_store(how, std::move(command)));
     // Delete erased objects from buckets right away. Whatever this misses is
     // found by listing the buckets, which is expensive and therefore rare.
     std::vector<proto::FileObject> erased;
@@ -129,19 +121,11 @@ result<> sweep_objects_of_kind(const file_access& how, object_kind kind,
 } // namespace
 
 result<> collect_files(const file_access& how) {
-  auto began = read_store(how);
-  if (!began)
-    return began.error();
-  auto marks = mark_trees_of_all_groups(how);
-  if (!marks)
-    return marks.error();
-  if (auto okay = expire_tickets(how, began.value()); !okay)
-    return okay;
+  auto began = COPPICE_TRY(read_store(how));
+  auto marks = COPPICE_TRY(mark_trees_of_all_groups(how));
+  COPPICE_TRY(expire_tickets(how, began));
   for (auto kind : {object_kind::tree, object_kind::page, object_kind::chunk})
-    if (auto okay
-        = sweep_objects_of_kind(how, kind, marks.value(), began.value());
-        !okay)
-      return okay;
+    COPPICE_TRY(sweep_objects_of_kind(how, kind, marks, began));
   return ok();
 }
 

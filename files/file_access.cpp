@@ -3,6 +3,8 @@
 
 #include "files/file_access.hpp"
 
+#include "runtime/refusal.hpp"
+
 #include <utility>
 
 namespace coppice {
@@ -14,7 +16,7 @@ result<std::vector<proto::Reply>> ask_all(const file_access& how,
   auto out = xs.empty() ? std::vector<proto::Reply>{} : how.ask(std::move(xs));
   for (auto& x : out)
     if (x.has_error())
-      return error{static_cast<ec>(x.error().code()), x.error().message()};
+      return to_error(x.error());
   return out;
 }
 
@@ -22,10 +24,8 @@ result<proto::Reply> send_one_request(const file_access& how,
                                       proto::Request x) {
   std::vector<proto::Request> xs;
   xs.push_back(std::move(x));
-  auto out = ask_all(how, std::move(xs));
-  if (!out)
-    return out.error();
-  return std::move(out.value().front());
+  auto out = COPPICE_TRY(ask_all(how, std::move(xs)));
+  return std::move(out.front());
 }
 
 bool may_pass(const error& x) {

@@ -57,7 +57,8 @@ copy_scanned(const scanned_file& x, const std::filesystem::path& to,
     return errno == ENOENT ? changed : failure();
   auto is_unchanged = [&] {
     struct stat info {};
-    return ::fstat(in.get(), &info) == 0 && x.stamp.matches(info);
+    return ::fstat(in.get(), &info) == 0
+           && (x.stamp.matches(info) || x.has_grown_to(stamp_of(info)));
   };
   if (!is_unchanged())
     return changed;
@@ -68,6 +69,7 @@ copy_scanned(const scanned_file& x, const std::filesystem::path& to,
   auto is_clone = ::ioctl(out.get(), FICLONE, in.get()) == 0;
   if ((!is_clone
        && !copy_range(in.get(), out.get(), skip_bytes, x.entry.size(), on_part))
+      || ::ftruncate(out.get(), static_cast<off_t>(x.entry.size())) != 0
       || !restore_attributes(out.get(), x.entry))
     return failure();
   if (!is_unchanged())

@@ -28,6 +28,12 @@ bool is_excluded_by_rules(const scan_rules& rules, const std::string& name) {
                              [&](auto& x) { return is_excluded(x, name); });
 }
 
+std::string last_name_of(const fs::path& x) {
+  std::error_code ignored;
+  auto whole = tidy_path(fs::absolute(x, ignored).lexically_normal().string());
+  return whole.substr(whole.rfind('/') + 1);
+}
+
 std::string without_wildcards(std::string_view text) {
   std::string out;
   for (auto c : text)
@@ -82,13 +88,11 @@ public:
 
   result<file_scan> run() {
     for (auto& x : sources_)
-      if (auto okay = add(x, rules_.follows); !okay)
-        return okay.error();
+      COPPICE_TRY(add(x, rules_.follows));
     while (!folders_.empty()) {
       auto next = std::move(folders_.back());
       folders_.pop_back();
-      if (auto okay = add_contents(next); !okay)
-        return okay.error();
+      COPPICE_TRY(add_contents(next));
     }
     auto path = [](auto& x) -> auto& {
       return x.entry.path();
@@ -119,6 +123,13 @@ private:
                                     + ": " + why};
   }
 
+  static error unreadable_source_error(const file_source& x, int code) {
+    auto out = unreadable_source_error(x, std::strerror(code));
+    if (code == ENOENT)
+      out.cause = error_cause::vanished_file;
+    return out;
+  }
+
   /// Skips *x* with a warning, or fails if the user named it explicitly.
   result<> leave_out(const file_source& x, const std::string& why) {
     if (!x.is_match)
@@ -132,10 +143,9 @@ private:
     for (fs::directory_iterator i{x.from, err}, end; !err && i != end;
          i.increment(err)) {
       auto name = join_paths(x.name, i->path().filename().string());
-      if (auto okay = add({i->path(), std::move(name), true}, false); !okay)
-        return okay;
+      COPPICE_TRY(add({i->path(), std::move(name), true}, false));
     }
-    return err ? result<>{unreadable_source_error(x, err.message())} : ok();
+    return err ? result<>{unreadable_source_error(x, err.value())} : ok();
   }
 
   result<> add(const file_source& x, bool follows) {
@@ -154,9 +164,9 @@ private:
     }
     struct stat info {};
     if ((follows ? ::stat : ::lstat)(x.from.c_str(), &info) != 0)
-      return follows && (errno == ENOENT || errno == ELOOP)
+      return follows && x.is_match && (errno == ENOENT || errno == ELOOP)
                ? leave_out(x, std::strerror(errno))
-               : unreadable_source_error(x, std::strerror(errno));
+               : unreadable_source_error(x, errno);
     if (x.is_match && rules_.ignores
         && rules_.ignores(x, S_ISDIR(info.st_mode)))
       return ok();
@@ -169,11 +179,9 @@ private:
     entry.set_mode(info.st_mode & 0777);
     if (S_ISDIR(info.st_mode)) {
       entry.set_kind(proto::FileEntry::FOLDER);
-      if (rules_.enters_folders)
-        folders_.push_back(x);
+      folders_.push_back(x);
     } else if (S_ISLNK(info.st_mode)) {
-      if (auto okay = read_link(x, entry); !okay)
-        return okay;
+      COPPICE_TRY(read_link(x, entry));
     } else if (S_ISREG(info.st_mode)) {
       entry.set_size(static_cast<uint64_t>(info.st_size));
       entry.set_written_ns(stamp_of(info).written_ns);
@@ -193,7 +201,7 @@ private:
     std::error_code err;
     auto target = fs::read_symlink(x.from, err);
     if (err)
-      return unreadable_source_error(x, err.message());
+      return unreadable_source_error(x, err.value());
     if (rules_.top)
       target = target_in_tree(x, target, *rules_.top);
     out.set_kind(proto::FileEntry::LINK);
@@ -250,18 +258,19 @@ bool restore_attributes(int fd, const proto::FileEntry& x) {
          && (x.written_ns() <= 0 || ::futimens(fd, times.data()) == 0);
 }
 
+file_source source_at(const fs::path& base, std::string_view path) {
+  auto from = base / path;
+  return {from, stays_inside(path) ? tidy_path(path) : last_name_of(from)};
+}
+
 std::vector<file_source> find_sources(const fs::path& base,
                                       std::string_view pattern,
                                       const scan_rules& rules) {
   auto is_inside = stays_inside(pattern);
   auto start = pattern.starts_with('/') ? std::string{} : (base / "").string();
   auto source = [&](const std::string& path) -> file_source {
-    if (is_inside)
-      return {path, tidy_path(path.substr(start.size()))};
-    std::error_code ignored;
-    auto whole
-      = tidy_path(fs::absolute(path, ignored).lexically_normal().string());
-    return {path, whole.substr(whole.rfind('/') + 1)};
+    return {path, is_inside ? tidy_path(path.substr(start.size()))
+                            : last_name_of(path)};
   };
   auto literal = start + std::string{pattern};
   if (struct stat info{}; ::lstat(literal.c_str(), &info) == 0
@@ -279,6 +288,10 @@ std::vector<file_source> find_sources(const fs::path& base,
 result<file_scan> scan_files(const std::vector<file_source>& xs,
                              const scan_rules& rules) {
   return file_walk{xs, rules}.run();
+}
+
+bool is_vanished_file(const error& x) {
+  return x.cause == error_cause::vanished_file;
 }
 
 } // namespace coppice

@@ -73,6 +73,11 @@ struct stored_prefix {
 };
 
 struct scanned_file {
+  /// Returns whether the file may grow, and *now* is a longer version of it.
+  bool has_grown_to(const file_stamp& now) const {
+    return may_grow && now.inode == stamp.inode && now.size > stamp.size;
+  }
+
   /// Lists chunks only if the store already has them, so that the file need not
   /// be read.
   proto::FileEntry entry;
@@ -84,8 +89,7 @@ struct scanned_file {
 
   /// If set, *from* is a copy with a hole in place of this prefix.
   std::shared_ptr<stored_prefix> head{};
-  /// Optional files are uploaded last, so that they cannot use up the space for
-  /// required ones.
+  /// In a checkpoint: changes to this entry do not count as progress.
   bool is_optional = false;
 };
 
@@ -100,8 +104,6 @@ struct scan_rules {
   std::optional<file_source> top{};
   /// Whether links among the sources are followed.
   bool follows = true;
-  /// Whether what is in the folders among the sources is listed.
-  bool enters_folders = true;
 
   /// Whether stamps have the ctime, which a new name or mode changes, too.
   bool with_ctime = false;
@@ -120,9 +122,12 @@ struct file_scan {
   std::vector<std::string> excluded;
 };
 
+/// Returns the source for a literal *path*, which need not exist. A path below
+/// *base* keeps its relative name; any other keeps only its last component.
+file_source source_at(const std::filesystem::path& base, std::string_view path);
+
 /// Returns the files that *pattern* matches, literally or as a shell glob; may
-/// be empty. A path below *base* keeps its relative name; any other keeps only
-/// its last component.
+/// be empty. They are named as by `source_at`.
 std::vector<file_source> find_sources(const std::filesystem::path& base,
                                       std::string_view pattern,
                                       const scan_rules& rules);
@@ -130,5 +135,8 @@ std::vector<file_source> find_sources(const std::filesystem::path& base,
 /// Lists *xs* recursively. Follows no link that is not itself in *xs*.
 result<file_scan> scan_files(const std::vector<file_source>& xs,
                              const scan_rules& rules);
+
+/// Returns whether the error of a scan is about a file that does not exist.
+bool is_vanished_file(const error& x);
 
 } // namespace coppice

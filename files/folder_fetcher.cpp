@@ -15,7 +15,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstdio>
 #include <iterator>
 #include <optional>
 #include <utility>
@@ -66,10 +65,8 @@ private:
     for (std::string after;;) {
       auto request = folder_request(from_, folder);
       request.mutable_folder()->set_after(after);
-      auto reply = send_one_request(how_, std::move(request));
-      if (!reply)
-        return reply.error();
-      auto& x = *reply.value().mutable_folder();
+      auto reply = COPPICE_TRY(send_one_request(how_, std::move(request)));
+      auto& x = *reply.mutable_folder();
       from_.attempt = x.attempt();
       if (x.has_unstored())
         outputs_ = x.unstored();
@@ -130,25 +127,23 @@ public:
       return error{ec::protocol_violation, "the node sent an invalid path"};
     auto slash = x.path().rfind('/');
     auto name = x.path().substr(slash + 1);
-    auto dir
-      = to_.enter(slash == std::string::npos ? "" : x.path().substr(0, slash));
-    if (!dir)
-      return dir.error();
+    auto dir = COPPICE_TRY(
+      to_.enter(slash == std::string::npos ? "" : x.path().substr(0, slash)));
     auto draft
       = ".coppice-part-"
         + std::to_string(stable_hash(from_.task + x.SerializeAsString()));
-    unique_fd file{::openat(dir.value(), draft.c_str(),
+    unique_fd file{::openat(dir, draft.c_str(),
                             O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600)};
     if (!file)
       return to_.cannot_write(x.path());
     auto is_same = fill(file, x);
     if (!is_same && is_same.error().code == ec::not_found)
-      ::unlinkat(dir.value(), draft.c_str(), 0);
-    if (is_same
-        && (!restore_attributes(file.get(), x) || ::fsync(file.get()) != 0
-            || ::renameat(dir.value(), draft.c_str(), dir.value(), name.c_str())
-                 != 0))
+      ::unlinkat(dir, draft.c_str(), 0);
+    if (!is_same)
+      return is_same;
+    if (!restore_attributes(file.get(), x) || ::fsync(file.get()) != 0)
       return to_.cannot_write(x.path());
+    COPPICE_TRY(to_.publish({dir, name, draft}, x.path()));
     return is_same;
   }
 
@@ -159,17 +154,14 @@ private:
     auto is_same = true;
     while (at < x.size()) {
       how_.on_progress(before + at, all_bytes_);
-      auto replies = ask_all(how_, requests_for(x, at));
-      if (!replies)
-        return replies.error();
-      for (auto& reply : replies.value()) {
+      auto replies = COPPICE_TRY(ask_all(how_, requests_for(x, at)));
+      for (auto& reply : replies) {
         auto& now = reply.folder().entries();
         is_same = is_same && !now.empty() && now[0].size() == x.size()
                   && now[0].written_ns() == x.written_ns();
         auto wanted = std::min<uint64_t>(folder_part_bytes, x.size() - at);
         auto data = std::string_view{reply.folder().data()}.substr(0, wanted);
-        if (auto done = write_all(file.get(), at, data, x.path()); !done)
-          return done.error();
+        COPPICE_TRY(write_all(file.get(), at, data, x.path()));
         if (data.size() < wanted)
           return false; // It has shrunk.
         at += wanted;
@@ -207,8 +199,7 @@ result<> fetch_folder(const file_access& how, attempt_folder& from,
   auto is_file = [](auto& x) { return x.kind() == proto::FileEntry::FILE; };
   manifest written;
   std::ranges::remove_copy_if(xs, std::back_inserter(written), is_file);
-  if (auto done = place_files(how, written, to); !done)
-    return done;
+  COPPICE_TRY(place_files(how, written, to));
   folder_copy copy{how, from, to, measure(xs).bytes()};
   for (auto& x : xs) {
     if (!is_file(x))

@@ -142,7 +142,7 @@ bool is_internal_entry(std::string_view name) {
 }
 
 result<proto::FolderReply> read_folder(const std::filesystem::path& folder,
-                                       const proto::FolderRequest& x) {
+                                       proto::FolderRequest x) {
   if (!x.path().empty() && !is_inner_path(x.path()))
     return error{ec::invalid_argument,
                  in_quotes(x.path()) + " is not a path inside the folder"};
@@ -150,6 +150,10 @@ result<proto::FolderReply> read_folder(const std::filesystem::path& folder,
   struct stat info {};
   if (!top || ::fstat(top.get(), &info) != 0)
     return cannot_read_entry("", std::strerror(errno));
+  // A command with `--folder` has no such subfolder.
+  if (auto work = entry_at(top.get(), work_entry);
+      work && work->kind() == proto::FileEntry::FOLDER)
+    x.set_has_files(true);
   auto fd
     = open_below(top, join_paths(x.has_files() ? work_entry : "", x.path()));
   if (x.has_offset())

@@ -28,6 +28,6 @@ bool is_internal_entry(std::string_view name);
 /// Answers a request from an attempt's folder. Follows no links. Reads only
 /// files that belong to the folder's owner, unless that is the node's user.
 result<proto::FolderReply> read_folder(const std::filesystem::path& folder,
-                                       const proto::FolderRequest& x);
+                                       proto::FolderRequest x);
 
 } // namespace coppice

@@ -57,23 +57,15 @@ set_input_times(const file_access& how, const attempt_context& at,
   auto read = [&](auto& trees) {
     return read_merged_manifest(how, {trees.begin(), trees.end()});
   };
-  auto now = read(folder.inputs());
-  auto in
-    = now ? target_folder::open(at.working_folder, at.owner) : now.error();
-  if (!in)
-    return in.error();
+  auto now = COPPICE_TRY(read(folder.inputs()));
+  auto in = COPPICE_TRY(target_folder::open(at.working_folder, at.owner));
   for (auto& earlier : folder.earlier_inputs()) {
-    auto old = read(earlier.trees());
-    if (!old)
-      return old.error();
-    for (auto& x : now.value())
+    auto old = COPPICE_TRY(read(earlier.trees()));
+    for (auto& x : now)
       if (x.kind() == proto::FileEntry::FILE
-          && !has_same_content(find_entry(old.value(), x.path()), &x)
+          && !has_same_content(find_entry(old, x.path()), &x)
           && is_placed(x.path()))
-        if (auto done
-            = set_file_time(in.value(), x.path(), earlier.replaced_ns());
-            !done)
-          return done;
+        COPPICE_TRY(set_file_time(in, x.path(), earlier.replaced_ns()));
   }
   return ok();
 }

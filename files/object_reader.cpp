@@ -70,10 +70,8 @@ public:
     for (auto& [id, data] : xs_)
       add_range(id, 0, 0);
     while (!ranges_.empty())
-      if (auto okay = fetch_queued_ranges(); !okay)
-        return okay;
-    if (auto okay = s3::run_calls(calls_, how_.keys, how_.is_cancelled); !okay)
-      return okay;
+      COPPICE_TRY(fetch_queued_ranges());
+    COPPICE_TRY(s3::run_calls(calls_, how_.keys, how_.is_cancelled));
     for (size_t i = 0; i < calls_.size(); ++i)
       *called_[i] = std::move(calls_[i].answer);
     return check();
@@ -93,17 +91,14 @@ private:
 
   result<> fetch_queued_ranges() {
     auto asked = std::exchange(ranges_, {});
-    auto replies = ask_all(how_, asked);
-    if (!replies)
-      return replies.error();
+    auto replies = COPPICE_TRY(ask_all(how_, asked));
     for (size_t i = 0; i < asked.size(); ++i) {
       auto& ranges = asked[i].read_files().ranges();
-      auto& response = replies.value()[i].read_files();
+      auto& response = replies[i].read_files();
       if (response.objects_size() != ranges.size())
         return unexpected_store_reply();
       for (auto j = 0; j < ranges.size(); ++j)
-        if (auto okay = take(ranges[j], response, j); !okay)
-          return okay;
+        COPPICE_TRY(take(ranges[j], response, j));
     }
     return ok();
   }
@@ -123,10 +118,7 @@ private:
         || range.offset() + x.data().size() > x.size())
       return object_is_damaged(range.id());
     if (is_read_directly(blank_, response.head(), x)) {
-      auto call = make_bucket_get_call(response, x);
-      if (!call)
-        return call.error();
-      calls_.push_back(std::move(call.value()));
+      calls_.push_back(COPPICE_TRY(make_bucket_get_call(response, x)));
       called_.push_back(&data);
       return ok();
     }
@@ -186,12 +178,10 @@ void take_cached(chunk_cache& cache, object_fetch::object_map& missing,
 
 result<std::vector<proto::FileTree>>
 read_trees(const file_access& how, const std::vector<std::string>& ids) {
-  auto all = read_objects(how, ids);
-  if (!all)
-    return all.error();
+  auto all = COPPICE_TRY(read_objects(how, ids));
   std::vector<proto::FileTree> out(ids.size());
   for (size_t i = 0; i < ids.size(); ++i)
-    if (!out[i].ParseFromString(all.value()[i]))
+    if (!out[i].ParseFromString(all[i]))
       return object_is_damaged(ids[i]);
   return out;
 }
@@ -214,8 +204,7 @@ read_objects(const file_access& how, const std::vector<std::string>& ids) {
       turn = how.cache->await_turn(how.is_cancelled);
     take_cached(*how.cache, missing, found);
   }
-  if (auto okay = object_fetch{how, missing}.run(); !okay)
-    return okay.error();
+  COPPICE_TRY(object_fetch{how, missing}.run());
   if (how.cache && how.fills_cache)
     for (auto& [id, data] : missing)
       how.cache->put(id, data);
@@ -230,11 +219,9 @@ read_objects(const file_access& how, const std::vector<std::string>& ids) {
 
 result<std::vector<manifest>>
 read_manifests(const file_access& how, const std::vector<std::string>& trees) {
-  auto roots = read_trees(how, trees);
-  if (!roots)
-    return roots.error();
+  auto roots = COPPICE_TRY(read_trees(how, trees));
   std::vector<std::string> ids;
-  for (auto& x : roots.value())
+  for (auto& x : roots)
     ids.insert(ids.end(), x.pages().begin(), x.pages().end());
   // A tree may name the same page again and again.
   if (ids.size() > trees.size() + max_tree_pages)
@@ -242,43 +229,17 @@ read_manifests(const file_access& how, const std::vector<std::string>& trees) {
   std::vector<std::string> pages;
   for (auto at = ids.begin(); at != ids.end();) {
     auto n = std::min<ptrdiff_t>(ids.end() - at, max_message_objects);
-    auto some = read_objects(how, {at, at + n});
-    if (!some)
-      return some.error();
-    std::ranges::move(some.value(), std::back_inserter(pages));
+    auto some = COPPICE_TRY(read_objects(how, {at, at + n}));
+    std::ranges::move(some, std::back_inserter(pages));
     at += n;
   }
   std::vector<manifest> out;
   auto next = std::make_move_iterator(pages.begin());
-  for (auto& x : roots.value()) {
-    auto decoded = decode_manifest({next, next + x.pages_size()});
-    if (!decoded)
-      return decoded.error();
-    out.push_back(std::move(decoded.value()));
+  for (auto& x : roots) {
+    out.push_back(COPPICE_TRY(decode_manifest({next, next + x.pages_size()})));
     next += x.pages_size();
   }
   return out;
-}
-
-result<std::string> read_item(const file_access& how, const std::string& tree,
-                              uint32_t number) {
-  auto roots = read_trees(how, {tree});
-  if (!roots)
-    return roots.error();
-  auto& root = roots.value().front();
-  auto page = 0;
-  for (; page < root.counts_size() && number >= root.counts(page); ++page)
-    number -= root.counts(page);
-  if (page >= std::min(root.counts_size(), root.pages_size()))
-    return error{ec::invalid_argument, "the stored list has too few items"};
-  auto data = read_objects(how, {root.pages(page)});
-  if (!data)
-    return data.error();
-  proto::FilePage list;
-  if (!list.ParseFromString(data.value().front())
-      || number >= static_cast<uint32_t>(list.items_size()))
-    return object_is_damaged(root.pages(page));
-  return list.items(static_cast<int>(number));
 }
 
 bool needs_relay(const proto::ReadFilesRequest& x,
@@ -307,26 +268,17 @@ result<> relay_reads(const file_access& how, const proto::ReadFilesRequest& x,
       continue;
     room -= n;
     if (is_chunk_file(object)) {
-      auto data = chunks(object, first, n);
-      if (!data)
-        return data.error();
-      object.set_data(std::move(data.value()));
+      object.set_data(COPPICE_TRY(chunks(object, first, n)));
     } else if (object.bucket() == 0) {
       object.mutable_data()->resize(std::min<size_t>(n, object.data().size()));
     } else if (n > 0 && calls.size() < max_relayed_calls) {
-      auto call = make_bucket_get_call(reply, object);
-      if (!call)
-        return call.error();
-      call.value().range
-        = std::to_string(first) + '-' + std::to_string(first + n - 1);
-      calls.push_back(std::move(call.value()));
+      auto call = COPPICE_TRY(make_bucket_get_call(reply, object));
+      call.range = std::to_string(first) + '-' + std::to_string(first + n - 1);
+      calls.push_back(std::move(call));
       wanted.emplace_back(&object, n);
     }
-    // An older worker with keys would look for a shared folder in S3.
-    object.clear_bucket();
   }
-  if (auto okay = s3::run_calls(calls, how.keys, how.is_cancelled); !okay)
-    return okay;
+  COPPICE_TRY(s3::run_calls(calls, how.keys, how.is_cancelled));
   for (size_t i = 0; i < calls.size(); ++i)
     if (!calls[i].is_missing)
       wanted[i].first->set_data(calls[i].answer.substr(0, wanted[i].second));

@@ -24,10 +24,6 @@ read_objects(const file_access& how, const std::vector<std::string>& ids);
 result<std::vector<manifest>>
 read_manifests(const file_access& how, const std::vector<std::string>& trees);
 
-/// Returns an item of a stored list.
-result<std::string> read_item(const file_access& how, const std::string& tree,
-                              uint32_t number);
-
 /// Returns a range of a chunk file, given its row, an offset and a size.
 /// Returns no data for a chunk that is lost.
 using chunk_source = std::function<result<std::string>(const proto::FileObject&,

@@ -12,15 +12,17 @@
 #include <iterator>
 #include <random>
 #include <set>
+#include <tuple>
 #include <utility>
 
 namespace coppice {
 
 namespace {
 
-/// Clients split trees up to this size into the same small chunks as the HTTP
+/// Clients split files up to this size into the same small chunks as the HTTP
 /// API. An input then has the same id whoever uploads it, which idempotency
-/// keys and definitions rely on.
+/// keys and definitions rely on. Only the file's own size counts, so that other
+/// files never change its chunks, or the keys of the work that reads it.
 constexpr uint64_t max_small_chunked_tree_bytes = uint64_t{256} << 20;
 
 /// How often the parts of a chunk are sent again. They are lost if the leader
@@ -52,14 +54,13 @@ object_writer::object_writer(const file_access& how)
 
 result<object_writer> object_writer::open(const file_access& how) {
   object_writer out{how};
-  if (auto asked = out.touch({}); !asked)
-    return asked.error();
+  COPPICE_TRY(out.touch({}));
   return out;
 }
 
 result<> object_writer::put(std::vector<proto::FileObject> xs) {
-  auto done = put_unflushed(std::move(xs));
-  return done ? flush() : done;
+  COPPICE_TRY(put_unflushed(std::move(xs)));
+  return flush();
 }
 
 result<> object_writer::flush() {
@@ -72,16 +73,12 @@ result<> object_writer::put_unflushed(std::vector<proto::FileObject> xs) {
   if (clock::now() - last_touched_at_
       > std::chrono::milliseconds{terms_.grace_ms() / 2}) {
     last_touched_at_ = clock::now();
-    if (auto asked = touch(kept_); !asked)
-      return asked.error();
+    COPPICE_TRY(touch(kept_));
   }
   std::vector<std::string> ids(xs.size());
   std::ranges::transform(xs, ids.begin(), &proto::FileObject::id);
-  auto missing = touch(ids);
-  if (!missing)
-    return missing.error();
-  kept_.insert(kept_.end(), ids.begin(), ids.end());
-  std::set<std::string> wanted{missing.value().begin(), missing.value().end()};
+  auto missing = COPPICE_TRY(keep(ids));
+  std::set<std::string> wanted{missing.begin(), missing.end()};
   for (auto& x : uncommitted_)
     wanted.erase(x.id());
   std::erase_if(xs, [&](auto& x) { return wanted.erase(x.id()) == 0; });
@@ -95,17 +92,31 @@ result<> object_writer::put_unflushed(std::vector<proto::FileObject> xs) {
       last.push_back(std::move(xs.back()));
       xs.pop_back();
     }
-    auto sent = send(std::move(xs));
-    return sent ? send(std::move(last)) : sent;
+    COPPICE_TRY(send(std::move(xs)));
+    return send(std::move(last));
   }
   return put_chunks(std::move(xs));
 }
 
+result<std::vector<std::string>>
+object_writer::keep(const std::vector<std::string>& ids) {
+  kept_.insert(kept_.end(), ids.begin(), ids.end());
+  return touch(ids);
+}
+
+bool object_writer::has_space(uint64_t bytes) const {
+  return bytes <= terms_.free_bytes();
+}
+
 result<> object_writer::check_space(uint64_t bytes) const {
-  auto& why = terms_.why_full();
-  // Older managers report neither.
-  if (bytes <= terms_.free_bytes() || (why.empty() && terms_.free_bytes() == 0))
+  if (has_space(bytes))
     return ok();
+  if (!how_->uploader.is_optional()) {
+    proto::Request request;
+    request.mutable_store_files()->set_wanted_bytes(bytes);
+    std::ignore = ask({std::move(request)});
+  }
+  auto& why = terms_.why_full();
   return error{ec::storage_failure, !why.empty()
                                       ? why
                                       : "the store of files has space for only "
@@ -120,7 +131,7 @@ result<> object_writer::put_chunks(std::vector<proto::FileObject> xs) {
     bytes += x.size();
   }
   if (!terms_.why_full().empty() && bytes > terms_.free_bytes())
-    return error{ec::storage_failure, terms_.why_full()};
+    return check_space(bytes);
   sent_bytes_ += bytes;
   result<> done = ok();
   if (writes_to_bucket()) {
@@ -182,14 +193,12 @@ bool object_writer::writes_to_bucket() const {
 
 result<std::vector<std::string>>
 object_writer::touch(const std::vector<std::string>& ids) {
-  auto replies = ask(touch_requests(ids));
-  if (!replies)
-    return replies.error();
+  auto replies = COPPICE_TRY(ask(touch_requests(ids)));
   std::vector<std::string> out;
-  for (auto& x : replies.value())
+  for (auto& x : replies)
     for (auto& id : x.store_files().missing())
       out.push_back(id);
-  terms_ = replies.value().back().store_files();
+  terms_ = replies.back().store_files();
   return out;
 }
 
@@ -213,8 +222,8 @@ result<> object_writer::upload(std::vector<proto::FileObject>& xs) const {
 result<> object_writer::send(std::vector<proto::FileObject> xs) const {
   auto is_relayed
     = (terms_.has_bucket() || terms_.has_folder()) && !writes_to_bucket();
-  auto replies = ask(store_requests(std::move(xs), is_relayed));
-  return replies ? result<>{ok()} : replies.error();
+  COPPICE_TRY(ask(store_requests(std::move(xs), is_relayed)));
+  return ok();
 }
 
 result<std::vector<proto::Reply>>

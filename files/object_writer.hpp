@@ -31,6 +31,10 @@ public:
 
   result<> flush();
 
+  /// Protects stored objects as if they were a part of this upload.
+  /// @returns Those that the store does not have.
+  result<std::vector<std::string>> keep(const std::vector<std::string>& ids);
+
   /// Returns the size that the chunks of a tree of this size should have.
   uint32_t chunk_bytes(uint64_t tree_bytes) const;
 
@@ -38,7 +42,10 @@ public:
     return terms_;
   }
 
-  /// Checks that the store had space for *bytes* at its last reply.
+  /// Returns whether the store had space for *bytes* at its last reply.
+  bool has_space(uint64_t bytes) const;
+
+  /// Fails without such space, and asks the cluster to remove old results.
   result<> check_space(uint64_t bytes) const;
 
   /// Returns the total size of the chunks uploaded so far.

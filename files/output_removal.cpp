@@ -5,6 +5,7 @@
 
 #include "runtime/files/file_object.hpp"
 
+#include <algorithm>
 #include <utility>
 #include <vector>
 
@@ -28,6 +29,10 @@ public:
       open_.pop_back();
       done = visit(id);
     }
+    // Naming the whole also removes the outputs that no query lists.
+    auto& last = *request_.mutable_remove_outputs();
+    if (std::ranges::count(last.tasks(), last.id()) == 0)
+      last.add_tasks(last.id());
     if (done)
       done = send();
     if (!done)
@@ -39,11 +44,10 @@ private:
   result<> visit(const std::string& id) {
     proto::Request request;
     request.mutable_outputs()->set_id(id);
+    request.mutable_outputs()->set_with_undeclared(true);
     do {
-      auto reply = send_one_request(how_, request);
-      if (!reply)
-        return reply.error();
-      auto& x = reply.value().outputs();
+      auto reply = COPPICE_TRY(send_one_request(how_, request));
+      auto& x = reply.outputs();
       auto done = x.has_tree()      ? add(id, x.tree())
                   : x.has_partial() ? add(id, x.partial())
                                     : ok();

@@ -3,16 +3,16 @@
 
 #include "files/placed_inputs.hpp"
 
-#include "runtime/os/files.hpp"
+#include "files/internal_file.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/stable_hash.hpp"
 
 #include <fcntl.h>
-#include <fmt/format.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cstring>
 #include <thread>
 
@@ -23,58 +23,85 @@ namespace {
 constexpr auto placed_inputs_file = ".coppice-placed";
 
 /// Longer than one tick of file timestamps.
-constexpr auto timestamp_tick = std::chrono::milliseconds{11};
+constexpr int64_t timestamp_tick_ms = 11;
 
-uint64_t hash_stamp(std::string_view path, const file_stamp& x) {
-  return stable_hash(fmt::format("{} {} {} {} {}", x.inode, x.size,
-                                 x.written_ns, x.changed_ns, path));
+/// What is in a folder does not change the hash of the folder.
+uint64_t hash_placed(std::string_view path, bool is_folder, uint32_t mode,
+                     const file_stamp& x) {
+  const std::array<int64_t, 4> numbers{static_cast<int64_t>(x.inode), x.size,
+                                       x.written_ns, x.changed_ns};
+  return stable_hash(path)
+         ^ (is_folder ? mode
+                      : stable_hash({reinterpret_cast<const char*>(&numbers),
+                                     sizeof(numbers)}));
 }
 
 } // namespace
 
-void placed_inputs::record(const attempt_context& at, const manifest& inputs,
-                           const std::set<std::string>& overlaid) {
-  std::vector<uint64_t> hashes;
-  for (auto& x : inputs)
-    if (struct stat info{};
-        x.kind() == proto::FileEntry::FILE && !overlaid.contains(x.path())
-        && ::lstat((at.working_folder / x.path()).c_str(), &info) == 0
-        && S_ISREG(info.st_mode) && std::cmp_equal(info.st_size, x.size()))
-      hashes.push_back(hash_stamp(x.path(), stamp_of(info, true)));
-  if (hashes.empty() && overlaid.empty())
-    return;
-  auto path = at.folder / placed_inputs_file;
-  const unique_fd file{::open(
-    path.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600)};
-  // An input that is missing from the file is merely read again.
-  std::ignore = write_all(file.get(), 0,
-                          {reinterpret_cast<const char*>(hashes.data()),
-                           hashes.size() * sizeof(uint64_t)},
-                          path);
-  std::this_thread::sleep_for(timestamp_tick);
+result<> placed_inputs::record(const attempt_context& at,
+                               const manifest& inputs,
+                               const std::set<std::string>& overlaid) {
+  if (inputs.empty() && overlaid.empty())
+    return ok();
+  // No entry has the hash 0, so `are_all_of` fails for a folder that has
+  // resumed.
+  std::vector<uint64_t> hashes(overlaid.empty() ? 0 : 1);
+  const unique_fd top{::open(at.working_folder.c_str(), O_PATH | O_CLOEXEC)};
+  auto now_ms = wall_clock_ms();
+  int64_t latest_ms = overlaid.empty() ? 0 : now_ms;
+  auto add = [&](const std::string& path) {
+    struct stat info {};
+    if (overlaid.contains(path)
+        || ::fstatat(top.get(), path.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
+      return;
+    auto stamp = stamp_of(info, S_ISREG(info.st_mode));
+    hashes.push_back(
+      hash_placed(path, S_ISDIR(info.st_mode), info.st_mode & 0777, stamp));
+    if (auto ms = stamp.written_ns / 1'000'000;
+        S_ISREG(info.st_mode) && ms <= now_ms)
+      latest_ms = std::max(latest_ms, ms);
+  };
+  std::set<std::string_view> parents;
+  for (auto& x : inputs) {
+    add(x.path());
+    for (auto path = std::string_view{x.path()};
+         path.find('/') != path.npos
+         && parents.insert(path = path.substr(0, path.rfind('/'))).second;)
+      if (!find_entry(inputs, path))
+        add(std::string{path});
+  }
+  auto done = write_internal_file(at.folder / placed_inputs_file,
+                                  {reinterpret_cast<const char*>(hashes.data()),
+                                   hashes.size() * sizeof(uint64_t)});
+  // From then on, any write gives a file another time.
+  std::this_thread::sleep_for(std::chrono::milliseconds{
+    std::min(latest_ms + timestamp_tick_ms - now_ms, timestamp_tick_ms)});
+  return done;
 }
 
-placed_inputs::placed_inputs(const std::filesystem::path& folder) {
-  auto path = folder / placed_inputs_file;
-  const unique_fd file{
-    ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-  struct stat info {};
-  if (!file || ::fstat(file.get(), &info) != 0 || info.st_uid != ::geteuid())
-    return;
-  auto n = std::min(static_cast<size_t>(info.st_size) / sizeof(uint64_t),
-                    max_manifest_entries);
-  auto bytes = read_part(file.get(), 0, n * sizeof(uint64_t), path);
-  if (n == 0 || !bytes)
-    return;
-  hashes_.resize(n);
-  std::memcpy(hashes_.data(), bytes.value().data(), bytes.value().size());
+placed_inputs::placed_inputs(const std::filesystem::path& folder,
+                             std::optional<uid_t> node) {
+  auto bytes = read_internal_file(folder / placed_inputs_file, node);
+  hashes_.resize(bytes.size() / sizeof(uint64_t));
+  if (!hashes_.empty())
+    std::memcpy(hashes_.data(), bytes.data(),
+                hashes_.size() * sizeof(uint64_t));
   std::ranges::sort(hashes_);
 }
 
-bool placed_inputs::contains(std::string_view path,
-                             const file_stamp& stamp) const {
-  return !hashes_.empty()
-         && std::ranges::binary_search(hashes_, hash_stamp(path, stamp));
+bool placed_inputs::contains(const scanned_file& x) const {
+  return x.entry.path().starts_with(work_entry)
+         && std::ranges::binary_search(
+           hashes_, hash_placed(path_in_work(x.entry.path()),
+                                x.entry.kind() == proto::FileEntry::FOLDER,
+                                x.entry.mode(), x.stamp));
+}
+
+bool placed_inputs::are_all_of(const std::vector<scanned_file>& xs) const {
+  return xs.size() == hashes_.size() + 1
+         && std::ranges::all_of(xs, [this](auto& x) {
+              return x.entry.path() == work_entry || contains(x);
+            });
 }
 
 std::string path_in_work(std::string_view path) {

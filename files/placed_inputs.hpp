@@ -5,29 +5,35 @@
 
 #include "files/attempt_files.hpp"
 
+#include <unistd.h>
+
 #include <set>
 #include <string>
 #include <vector>
 
 namespace coppice {
 
-/// Knows which inputs of a command with `--resume` are still as they were
-/// placed. A file in the attempt's folder keeps that for the next incarnation.
-/// Blocks on the disk.
+/// Knows which inputs of a command are still as they were placed. A file in the
+/// attempt's folder keeps that for `coppice checkpoint`, and for the next
+/// incarnation. Blocks on the disk.
 class placed_inputs {
 public:
-  /// Notes the stamps of *inputs* in the working folder. Returns once any
-  /// further write would change a stamp.
+  /// Notes the stamps of *inputs* in the working folder.
   /// @param overlaid Paths at which the command's own files have been placed.
-  static void record(const attempt_context& at, const manifest& inputs,
-                     const std::set<std::string>& overlaid);
+  static result<> record(const attempt_context& at, const manifest& inputs,
+                         const std::set<std::string>& overlaid);
 
   /// @param folder The folder of an attempt.
-  explicit placed_inputs(const std::filesystem::path& folder);
+  /// @param node If set, the user who must have written the record.
+  explicit placed_inputs(const std::filesystem::path& folder,
+                         std::optional<uid_t> node = ::geteuid());
 
-  /// @param path Relative to the working folder.
-  /// @param stamp With the ctime.
-  bool contains(std::string_view path, const file_stamp& stamp) const;
+  /// @param x Has its path in a checkpoint, and a stamp with the ctime.
+  bool contains(const scanned_file& x) const;
+
+  /// Returns whether the list of a whole folder has all inputs and nothing
+  /// else.
+  bool are_all_of(const std::vector<scanned_file>& xs) const;
 
 private:
   /// Hashes of paths with their stamps, sorted.

@@ -6,6 +6,7 @@
 #include "files/restart_scan.hpp"
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,7 +24,14 @@ public:
   /// changed ones that are still open for writing.
   std::vector<std::string> find_busy();
 
+  /// Returns whether a file that was not busy at the last poll has changed, and
+  /// is still open for writing.
+  bool has_begun_write() const;
+
 private:
+  /// Returns the files that the command has open for writing.
+  std::set<std::string> open_files() const;
+
   attempt_context at_;
 
   proto::TaskFiles files_;

@@ -4,6 +4,7 @@
 #include "files/restart_scan.hpp"
 
 #include "files/copies/readonly_inputs.hpp"
+#include "files/placed_inputs.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
@@ -91,85 +92,39 @@ result<> add_source(const std::filesystem::path& top,
   return ok();
 }
 
-void add_companions(const std::filesystem::path& top,
-                    const proto::TaskFiles& files, const std::string& pattern,
-                    std::vector<file_source>& out) {
-  for (auto& companion : companions_of(pattern))
-    for (auto& x : find_sources(top, companion, {}))
-      if (std::ranges::none_of(files.excludes(),
-                               [&](auto& y) { return is_excluded(y, x.name); }))
-        std::ignore = add_source(top, x.from, out); // It may lead out.
+/// Returns the rules for a list of the working folder.
+scan_rules rules_for_checkpoint(const attempt_context& at) {
+  auto out = scan_rules_for(at);
+  out.top = {at.working_folder, work_entry};
+  out.follows = false;
+  out.with_ctime = true;
+  return out;
 }
 
-result<scanned_files> scan_patterns(const attempt_context& at,
-                                    const proto::TaskFiles& files,
-                                    bool are_outputs) {
-  auto rules = scan_rules_for(at);
-  rules.top = {at.working_folder, work_entry};
-  rules.follows = false;
-  rules.with_ctime = true;
-  // `rules.excludes` cannot be used: it would be matched against paths that
-  // start with `work_entry`.
-  auto is_left_out = [&](std::string_view name) {
-    return are_outputs
-           && std::ranges::any_of(files.excludes(), [&](auto& pattern) {
-                return is_excluded(pattern, std::string{name});
-              });
+bool is_excluded_by(const proto::TaskFiles& files, const std::string& path) {
+  return std::ranges::any_of(files.excludes(),
+                             [&](auto& x) { return is_excluded(x, path); });
+}
+
+result<scanned_files> scan_unexcluded(const attempt_context& at,
+                                      const proto::TaskFiles& files) {
+  auto rules = rules_for_checkpoint(at);
+  // `rules.excludes` would be matched against paths that start with "work".
+  rules.ignores = [&](const file_source& x, bool) {
+    auto path = path_in_work(x.name);
+    return is_excluded_by(files, path)
+           && std::ranges::count(files.outputs(), path) == 0;
   };
-  rules.ignores
-    = [&, others = rules.ignores](const file_source& x, bool is_folder) {
-        auto below = std::string_view{x.name}.substr(
-          std::min(x.name.size(), std::string_view{work_entry}.size() + 1));
-        return (others && others(x, is_folder))
-               || (is_left_out(below)
-                   && std::ranges::count(files.outputs(), below) == 0);
-      };
-  std::error_code ignored;
-  auto top = std::filesystem::weakly_canonical(at.working_folder, ignored);
-  std::vector<file_source> sources;
-  for (auto& pattern : are_outputs ? files.outputs() : files.resume()) {
-    add_companions(top, files, pattern, sources);
-    for (auto& x : find_sources(at.working_folder, pattern, {})) {
-      auto added = is_readonly_link(at, x.from)
-                     ? ok()
-                     : add_source(top, top / x.name, sources);
-      // An output that points outside the folder is skipped.
-      if (!added && !are_outputs)
-        return added.error();
-    }
-  }
-  auto found = scan_files(sources, rules);
-  if (!found)
-    return found.error();
-  return std::move(found.value().files);
-}
-
-/// Lists the parent folders and links of the patterns, without their contents.
-/// Programs create these on a fresh start, and expect them to exist when they
-/// resume.
-result<scanned_files> scan_parents(const attempt_context& at,
-                                   const proto::TaskFiles& files) {
-  std::error_code ignored;
-  auto top = std::filesystem::weakly_canonical(at.working_folder, ignored);
-  std::vector<file_source> sources;
-  for (auto* patterns : {&files.resume(), &files.outputs()})
-    for (auto& pattern : *patterns) {
-      auto path = tidy_path(pattern);
-      for (auto end = path.find('/'); end != path.npos;
-           end = path.find('/', end + 1))
-        for (auto& x : find_sources(at.working_folder, path.substr(0, end), {}))
-          if (is_directory(x.from, ignored) && !is_readonly_link(at, x.from))
-            std::ignore
-              = add_source(top, top / x.name, sources); // It may lead out.
-    }
-  auto rules = scan_rules_for(at);
-  rules.top = {at.working_folder, work_entry};
-  rules.follows = false;
-  rules.enters_folders = false;
-  auto found = scan_files(sources, rules);
-  if (!found)
-    return found.error();
-  return std::move(found.value().files);
+  std::vector<file_source> sources{*rules.top};
+  // An output may be in an excluded folder.
+  if (std::error_code ignored; !files.excludes().empty())
+    for (auto top = weakly_canonical(at.working_folder, ignored);
+         auto& pattern : files.outputs())
+      for (auto& x : find_sources(top, pattern, {}))
+        std::ignore
+          = add_source(top, top / x.name, sources); // It may lead out.
+  auto found = COPPICE_TRY(scan_files(sources, rules));
+  return std::move(found.files);
 }
 
 /// Merges two sorted lists, and marks the files from *optional* as optional.
@@ -198,12 +153,47 @@ uint64_t hash_content(const scanned_file& x) {
               : static_cast<uint64_t>(x.entry.written_ns());
 }
 
-/// Numbers the groups of files that are hard links of each other.
-scanned_files with_link_groups(scanned_files xs) {
+} // namespace
+
+result<scanned_files> scan_restart_files(const attempt_context& at,
+                                         const proto::TaskFiles& files) {
+  std::error_code ignored;
+  auto top = std::filesystem::weakly_canonical(at.working_folder, ignored);
+  std::vector<file_source> sources;
+  for (auto& pattern : files.resume()) {
+    for (auto& x : find_sources(at.working_folder, pattern, {}))
+      COPPICE_TRY(is_readonly_link(at, x.from)
+                    ? ok()
+                    : add_source(top, top / x.name, sources));
+  }
+  auto found = COPPICE_TRY(scan_files(sources, rules_for_checkpoint(at)));
+  // A program may make the folder for its restart files long before it saves.
+  for (auto& x : found.files)
+    x.is_optional
+      = x.entry.kind() == proto::FileEntry::FOLDER
+        && std::ranges::count(files.resume(), path_in_work(x.entry.path()),
+                              tidy_path)
+             > 0;
+  return std::move(found.files);
+}
+
+result<scanned_files> scan_working_folder(const attempt_context& at,
+                                          const proto::TaskFiles& files) {
+  auto own = scan_restart_files(at, files);
+  if (!own
+      || (at.readonly_home.empty()
+          && std::ranges::count(files.resume(), "", tidy_path) > 0))
+    return own;
+  auto others = COPPICE_TRY(scan_unexcluded(at, files));
+  return merge_lists(std::move(own.value()), std::move(others));
+}
+
+void number_link_groups(scanned_files& xs) {
   std::map<std::pair<uint64_t, uint64_t>, proto::FileEntry*> seen;
   uint32_t groups = 0;
   for (auto& x : xs) {
-    if (x.entry.kind() != proto::FileEntry::FILE)
+    if (x.entry.kind() != proto::FileEntry::FILE
+        || !x.entry.path().starts_with(work_entry))
       continue;
     auto [first, is_new]
       = seen.try_emplace({x.stamp.device, x.stamp.inode}, &x.entry);
@@ -211,36 +201,12 @@ scanned_files with_link_groups(scanned_files xs) {
       first->second->set_link_group(++groups);
     x.entry.set_link_group(first->second->link_group());
   }
-  return xs;
-}
-
-bool is_restart_file(const scanned_file& x) {
-  return !x.is_optional && x.entry.kind() != proto::FileEntry::FOLDER;
-}
-
-} // namespace
-
-result<scanned_files> scan_restart_files(const attempt_context& at,
-                                         const proto::TaskFiles& files,
-                                         bool adds_outputs) {
-  auto own = scan_patterns(at, files, false);
-  if (!own)
-    return own;
-  if (!adds_outputs)
-    return with_link_groups(std::move(own.value()));
-  auto outputs = scan_patterns(at, files, true);
-  auto parents = outputs ? scan_parents(at, files) : outputs.error();
-  if (!parents)
-    return parents;
-  return with_link_groups(merge_lists(
-    std::move(own.value()),
-    merge_lists(std::move(outputs.value()), std::move(parents.value()))));
 }
 
 bool is_digest_of_content(const scanned_files& xs) {
   uint64_t bytes = 0;
   for (auto& x : xs)
-    bytes += is_restart_file(x) ? x.entry.size() : 0;
+    bytes += x.is_optional ? 0 : x.entry.size();
   return bytes <= max_compared_bytes;
 }
 
@@ -248,7 +214,7 @@ uint64_t digest_restart_files(const scanned_files& xs) {
   auto is_of_content = is_digest_of_content(xs);
   uint64_t out = 0;
   for (auto& x : xs) {
-    if (!is_restart_file(x))
+    if (x.is_optional)
       continue;
     auto& entry = x.entry;
     auto version = entry.size() == 0 ? 0
@@ -265,7 +231,7 @@ uint64_t digest_restart_files(const scanned_files& xs) {
 int64_t last_written_ms(const scanned_files& xs) {
   int64_t out = 0;
   for (auto& x : xs)
-    if (is_restart_file(x))
+    if (!x.is_optional)
       out = std::max(out, x.entry.written_ns() / 1'000'000);
   return out;
 }
@@ -274,24 +240,6 @@ file_stamps stamps_of(const scanned_files& xs) {
   file_stamps out;
   for (auto& x : xs)
     out.emplace_hint(out.end(), x.entry.path(), x.stamp);
-  return out;
-}
-
-std::vector<std::string>
-find_unwritten_outputs(const attempt_context& at,
-                       const std::vector<std::string>& patterns) {
-  // The times of files are coarse, and the start is recorded a little late.
-  auto since_ns = (at.started_ms - 500) * 1'000'000;
-  std::vector<std::string> out;
-  for (auto& pattern : patterns) {
-    auto found = scan_files(find_sources(at.working_folder, pattern, {}),
-                            scan_rules_for(at));
-    if (found && std::ranges::none_of(found.value().files, [&](auto& x) {
-          return x.entry.kind() == proto::FileEntry::FILE
-                 && x.entry.written_ns() >= since_ns;
-        }))
-      out.push_back(pattern);
-  }
   return out;
 }
 

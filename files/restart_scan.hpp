@@ -10,17 +10,23 @@
 #include <string>
 #include <vector>
 
-// Lists what belongs in the checkpoint of a command with `--resume`.
+// Lists what belongs in the checkpoint of a command.
 
 namespace coppice {
 
 using scanned_files = std::vector<scanned_file>;
 
 /// Lists the restart files by their paths in a checkpoint.
-/// @param adds_outputs Also lists the outputs so far, as `is_optional`.
 result<scanned_files> scan_restart_files(const attempt_context& at,
-                                         const proto::TaskFiles& files,
-                                         bool adds_outputs);
+                                         const proto::TaskFiles& files);
+
+/// Lists all of the working folder that is not excluded, including the links to
+/// read-only inputs. All but the restart files are `is_optional`.
+result<scanned_files> scan_working_folder(const attempt_context& at,
+                                          const proto::TaskFiles& files);
+
+/// Numbers the groups of files that are hard links of each other.
+void number_link_groups(scanned_files& xs);
 
 /// Returns `CheckpointInfo::digest` for a list; 0 if it has no restart file.
 uint64_t digest_restart_files(const scanned_files& xs);
@@ -34,10 +40,5 @@ int64_t last_written_ms(const scanned_files& xs);
 using file_stamps = std::map<std::string, file_stamp>;
 
 file_stamps stamps_of(const scanned_files& xs);
-
-/// Returns the output patterns that match no file written by this attempt.
-std::vector<std::string>
-find_unwritten_outputs(const attempt_context& at,
-                       const std::vector<std::string>& patterns);
 
 } // namespace coppice

@@ -3,36 +3,27 @@
 
 #pragma once
 
-#include "files/placed_inputs.hpp"
-#include "files/restart_scan.hpp"
+#include "files/folder_snapshot.hpp"
 #include "proto/command.pb.h"
 
 #include <functional>
-#include <map>
 #include <mutex>
 #include <optional>
-#include <set>
-#include <string>
-#include <vector>
 
 namespace coppice {
 
-/// Called with true to freeze a command for a few more seconds, or with false
-/// to let it continue.
-using command_freezer = std::function<void(bool)>;
-
-/// Saves checkpoints for `--resume`: a command's restart files and, if the
-/// store accepts them, its outputs so far. All functions block, and only
-/// `check_fit` may run concurrently with another.
+/// Stores the working folder of a command as its checkpoints, each whole or not
+/// at all. All functions block, and only `check_fit` may run concurrently with
+/// another.
 class resume_files {
 public:
   struct checkpoint {
-    /// Already attached to the attempt.
+    /// Already attached to the attempt, unless it is the part of a rank.
     proto::StoredTree tree;
     proto::CheckpointInfo info;
   };
 
-  /// `nullopt` if there is nothing new.
+  /// `nullopt` if there is nothing new. A rank always has a part.
   using saved = result<std::optional<checkpoint>>;
 
   /// @param initial_digest Restart files with this digest are not saved; see
@@ -41,79 +32,63 @@ public:
                uint64_t initial_digest = 0);
 
   /// Records the current files as already saved.
-  void mark_as_saved();
+  /// @param stored The checkpoint that they have just been placed from.
+  void mark_as_saved(const manifest& stored = {});
 
-  /// Checks that a stop would lose nothing: the restart files and the outputs
-  /// are within the store's limits, and the store has space for the outputs.
+  /// Checks that a stop would lose nothing: the files are within the store's
+  /// limits, and the store has space for them.
   result<> check_fit(const file_access& how) const;
 
-  /// Saves a consistent snapshot of a running command's files, unless nothing
-  /// has changed since the last save. The command is frozen while changed files
-  /// are copied.
+  /// Saves a snapshot of a running command's files, unless nothing has changed
+  /// since the last save. The command is frozen while changed files are copied.
+  /// @param named What a command without restart files has named.
+  /// @param is_bad_moment See `copy_rules`.
   /// @returns `conflict` if the files change even while the command is frozen.
-  saved save_running(const file_access& how, const command_freezer& hold);
+  saved save_running(const file_access& how, const command_freezer& hold,
+                     const std::filesystem::path& named = {},
+                     const std::function<bool()>& is_bad_moment = nullptr);
+
+  /// Saves the snapshot that `coppice checkpoint` has left in *folder*.
+  saved save_captured(const file_access& how,
+                      const std::filesystem::path& folder);
 
   /// Saves what a command has left, unless it has changed nothing.
   saved save_ended(const file_access& how);
 
   /// Saves what a command has left that failed by itself, if its restart files
-  /// have changed. Unlike the other saves, this never leaves out the outputs.
+  /// have changed.
   saved save_failed(const file_access& how);
 
-  /// Returns why the last save has left out the outputs; empty if it has not.
-  const std::string& outputs_failure() const {
-    return outputs_failure_;
-  }
-
 private:
-  using listing = scanned_files;
-
-  using stamps = file_stamps;
-
-  struct capture_rules {
-    bool adds_outputs = false;
-    /// Also copy the files that have not changed recently.
-    bool copies_all = false;
-  };
+  snapshot_source source(std::filesystem::path named = {}) const {
+    return {at_, files_, placed_, saved_, std::move(named)};
+  }
 
   /// Reads `inputs_`, unless that is done.
   result<> read_inputs(const file_access& how);
 
-  /// Returns the input that *x* is an unchanged copy of; null if there is none.
-  const proto::FileEntry* find_input(const scanned_file& x) const;
+  /// Returns the entry with the chunks of *x*, if it need not be read.
+  const proto::FileEntry* find_chunks(const scanned_file& x) const;
 
-  result<listing> scan(bool adds_outputs) const;
-
-  result<> check_fit(const file_access& how, bool adds_outputs,
-                     bool needs_space = false) const;
+  result<> check_fit(const file_access& how, const scanned_files& xs,
+                     uint64_t needed_bytes) const;
 
   /// Estimates how much of *xs* the store does not have.
-  uint64_t unsaved_bytes(const listing& xs) const;
+  uint64_t unsaved_bytes(const scanned_files& xs) const;
 
-  void set_saved(stamps xs);
+  void set_saved(folder_snapshot x);
 
-  /// Calls `save(true)` to include the outputs. If that fails in a way that a
-  /// retry would not fix, calls `save(false)`.
-  saved save_what_fits(const file_access& how,
-                       const std::function<saved(bool)>& save);
+  /// @param counts_others Whether it is enough if other files have changed
+  ///                      since the last save.
+  bool is_worth_saving(const scanned_files& xs, bool counts_others) const;
 
-  bool is_worth_saving(const listing& xs, bool adds_outputs) const;
+  /// Returns the files of a snapshot as the upload must read them.
+  /// @param copies The folder with its copies.
+  result<scanned_files> locate(const folder_snapshot& snapshot,
+                               const std::filesystem::path& copies) const;
 
-  /// Returns a snapshot of the files that stays valid while the command
-  /// continues.
-  result<listing> capture(const command_freezer& hold, capture_rules rules);
-
-  result<listing> copy_snapshot(const command_freezer& hold,
-                                capture_rules rules);
-
-  /// Reuses the stored chunk ids of an unchanged input or output, so that it is
-  /// not read again.
-  void add_stored_chunks(scanned_file& x) const;
-
-  /// Returns the part of a file that needs no copy if the file has only grown.
-  std::shared_ptr<stored_prefix> head_of(const scanned_file& x) const;
-
-  saved store(const file_access& how, listing xs, bool adds_outputs);
+  saved store(const file_access& how, folder_snapshot snapshot,
+              const std::filesystem::path& copies = {});
 
   attempt_context at_;
 
@@ -123,37 +98,25 @@ private:
   /// The inputs whose chunks a checkpoint may refer to.
   std::optional<manifest> inputs_;
 
-  /// Folder for the snapshot copies. The command's user cannot access it.
-  std::filesystem::path copies_;
+  /// Folder for the node's copies. The command's user cannot access it.
+  std::filesystem::path own_copies_;
 
   uint64_t initial_digest_;
 
   /// Digest of the restart files in the checkpoint; 0 if that is not known.
   uint64_t saved_digest_ = 0;
 
-  std::string outputs_failure_;
+  /// The next snapshot of a rank must copy all files.
+  bool has_lost_snapshot_ = false;
 
   /// The files at the start, if they needed no saving.
-  std::optional<stamps> first_;
+  std::optional<file_stamps> first_;
 
-  /// Stamps of the files in the last checkpoint, or else of those at the start.
-  stamps saved_;
+  /// The last checkpoint, or else the files at the start.
+  folder_snapshot saved_;
 
   /// Held to change `saved_`, and by `check_fit` to read it.
   std::unique_ptr<std::mutex> saved_lock_ = std::make_unique<std::mutex>();
-
-  /// Stamps of the files in the last snapshot.
-  stamps captured_;
-
-  /// The large files of the checkpoint, with their chunks.
-  manifest stored_;
-
-  /// Files last modified before this time were complete when `stored_` was
-  /// read.
-  int64_t stored_quiet_ns_ = 0;
-
-  /// Paths of files that have changed in other ways than by growing.
-  std::set<std::string> rewritten_;
 };
 
 } // namespace coppice

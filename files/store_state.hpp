@@ -21,9 +21,6 @@ struct store_state {
   int64_t now_ms = 0;
   int64_t grace_ms = 0;
   proto::FilesHead head;
-  /// Whether the tables record bucket marks.
-  bool keeps_marks = false;
-
   /// See `StoreFilesReply`.
   bool takes_parts = false;
 };

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <utility>
 
@@ -19,8 +20,7 @@ namespace coppice {
 
 result<target_folder> target_folder::open(const std::filesystem::path& path,
                                           std::optional<file_owner> owner) {
-  if (auto made = make_folders(path); !made)
-    return made.error();
+  COPPICE_TRY(make_folders(path));
   target_folder out;
   out.path_ = path;
   out.owner_ = owner;
@@ -61,6 +61,16 @@ bool target_folder::give(int dir, const char* name) const {
          || ::fchownat(dir, name, owner_->user, owner_->group,
                        AT_SYMLINK_NOFOLLOW)
               == 0;
+}
+
+result<> target_folder::publish(const entry_place& at,
+                                const std::string& path) const {
+  if (give(at.dir, at.draft.c_str()) && (!make_way || make_way(at, path))
+      && ::renameat(at.dir, at.draft.c_str(), at.dir, at.name.c_str()) == 0)
+    return ok();
+  auto why = cannot_write(path);
+  ::unlinkat(at.dir, at.draft.c_str(), 0);
+  return why;
 }
 
 result<> target_folder::sync() const {

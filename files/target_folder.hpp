@@ -9,6 +9,7 @@
 #include <sys/types.h>
 
 #include <filesystem>
+#include <functional>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,14 @@ namespace coppice {
 struct file_owner {
   uid_t user = 0;
   gid_t group = 0;
+};
+
+/// Where an entry is written.
+struct entry_place {
+  int dir = -1;
+  std::string name;
+  /// Temporary name until the entry is complete.
+  std::string draft;
 };
 
 /// A folder that a tree is written to. It never follows a link below itself,
@@ -43,12 +52,20 @@ public:
   /// @returns False, with `errno`, if that fails.
   bool give(int dir, const char* name) const;
 
+  /// Gives a complete draft its name, and replaces any file or link of that
+  /// name. Removes the draft if that fails.
+  result<> publish(const entry_place& at, const std::string& path) const;
+
   /// Makes all that was written durable.
   result<> sync() const;
 
   /// Returns the error for `errno`: `storage_failure` if a retry may succeed,
   /// otherwise `invalid_argument`.
   error cannot_write(std::string_view path) const;
+
+  /// If set, `publish` calls this first. It may move the existing file aside.
+  /// It returns false, with `errno`, if that fails.
+  std::function<bool(const entry_place&, const std::string& path)> make_way;
 
 private:
   target_folder() = default;

@@ -4,6 +4,7 @@
 #include "files/task_outputs.hpp"
 
 #include "files/object_reader.hpp"
+#include "files/piece_inputs.hpp"
 #include "files/tree_writer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/fill/placeholders.hpp"
@@ -45,11 +46,9 @@ public:
     while (!open_.empty()) {
       auto [folder, next] = std::move(open_.back());
       open_.pop_back();
-      if (auto okay = visit(folder, next); !okay)
-        return okay.error();
+      COPPICE_TRY(visit(folder, next));
     }
-    if (auto okay = read_trees(); !okay)
-      return okay.error();
+    COPPICE_TRY(read_trees());
     sort_manifest(out_.files);
     out_.is_missed = out_.has_succeeded && out_.has_outputs && !is_matched_;
     return std::move(out_);
@@ -59,17 +58,20 @@ private:
   result<> visit(const std::string& folder, const std::string& id) {
     proto::Request request;
     request.mutable_outputs()->set_id(id);
+    request.mutable_outputs()->set_with_undeclared(overflow_sink_ != nullptr);
     do {
-      auto reply = send_one_request(how_, request);
-      if (!reply)
-        return reply.error();
-      auto& x = reply.value().outputs();
+      auto reply = COPPICE_TRY(send_one_request(how_, request));
+      auto& x = reply.outputs();
       if (folder.empty()) {
         out_.has_succeeded = x.has_succeeded();
         out_.has_pieces = x.has_pieces();
         out_.partial_tree = x.partial().id();
       }
       out_.is_removed = out_.is_removed || x.is_removed();
+      out_.omits_undeclared = out_.omits_undeclared || x.omits_undeclared();
+      for (auto& part : x.unstored())
+        out_.unstored.emplace_back(part).set_name(
+          join_paths(folder, part.name()));
       if (!x.required().empty() && request.outputs().after() == 0)
         out_.mixed_jobs.push_back({id,
                                    folder,
@@ -97,12 +99,10 @@ private:
   }
 
   result<> read_trees() {
-    auto all = read_manifests(how_, std::exchange(trees_, {}));
-    if (!all)
-      return all.error();
+    auto all = COPPICE_TRY(read_manifests(how_, std::exchange(trees_, {})));
     for (size_t i = 0; i < folders_.size(); ++i) {
-      is_matched_ = is_matched_ || may_select_nothing(pattern_, all.value()[i]);
-      for (auto& x : all.value()[i])
+      is_matched_ = is_matched_ || may_select_nothing(pattern_, all[i]);
+      for (auto& x : all[i])
         take(folders_[i], x);
     }
     folders_.clear();
@@ -181,11 +181,9 @@ result<> check_all_pieces(const file_access& how, const mixed_job& job,
         return !rest.empty() && is_selected(pattern, rest);
       }))
     return ok();
-  auto all = read_outputs(how, job.id, pattern);
-  if (!all)
-    return all.error();
+  auto all = COPPICE_TRY(read_outputs(how, job.id, pattern));
   std::set<std::string_view> pieces;
-  for (auto& x : all.value().files)
+  for (auto& x : all.files)
     pieces.insert(in_piece("", x.path()).first);
   if (pieces.size() >= job.succeeded)
     return ok();
@@ -198,22 +196,20 @@ result<> check_all_pieces(const file_access& how, const mixed_job& job,
 /// Resolves an input of *job* that refers to the outputs of another job.
 result<> gather_input(const file_access& how, proto::FileInput& x,
                       proto::TaskSpec& job) {
-  auto found = x.job_id().empty() // That job has not run.
-                 ? task_outputs{}
-                 : read_outputs(how, x.job_id(), x.path());
-  if (!found)
-    return found.error();
-  if (found.value().is_removed)
+  auto found = COPPICE_TRY(x.job_id().empty() // That job has not run.
+                             ? task_outputs{}
+                             : read_outputs(how, x.job_id(), x.path()));
+  if (found.is_removed)
     return error{ec::invalid_argument,
                  "the outputs of that job were removed; to make them again: "
                  "coppice retry RUN --from "
                    + x.job()};
   // Only a distributed job may succeed without any outputs.
-  if (auto& y = found.value();
-      y.is_missed || (y.has_succeeded && !y.has_outputs && !y.has_pieces))
+  if (found.is_missed
+      || (found.has_succeeded && !found.has_outputs && !found.has_pieces))
     return error{ec::invalid_argument, "that job has no such output"};
-  auto& files = found.value().files;
-  for (auto& mixed : found.value().mixed_jobs)
+  auto& files = found.files;
+  for (auto& mixed : found.mixed_jobs)
     for (auto& output : mixed.required)
       if (auto okay = check_all_pieces(how, mixed, output, files); !okay)
         return error{okay.error().code, okay.error().message
@@ -221,10 +217,7 @@ result<> gather_input(const file_access& how, proto::FileInput& x,
                                           + "RUN --from " + x.job()};
   for (auto& file : files)
     file.set_path(join_paths(x.job(), file.path()));
-  auto tree = store_manifest(how, files);
-  if (!tree)
-    return tree.error();
-  x.set_tree(tree.value());
+  x.set_tree(COPPICE_TRY(store_manifest(how, files)));
   return x.is_split() ? make_one_item_per_file(how, files, *job.mutable_split())
                       : ok();
 }
@@ -244,13 +237,14 @@ result<task_outputs> read_outputs(const file_access& how, const std::string& id,
 
 result<> gather_inputs(const file_access& how, proto::TaskSpec& job) {
   for (auto& x : *job.mutable_exec()->mutable_files()->mutable_inputs()) {
-    if (!x.tree().empty())
+    if (!x.tree().empty() || x.is_each())
       continue;
     if (auto okay = gather_input(how, x, job); !okay)
       return error{okay.error().code, in_quotes(x.job() + ':' + x.path()) + ": "
                                         + okay.error().message};
   }
-  return ok();
+  return store_without_fetched_results(how,
+                                       *job.mutable_exec()->mutable_files());
 }
 
 } // namespace coppice

@@ -39,6 +39,10 @@ struct task_outputs {
   std::string partial_tree;
 
   std::vector<mixed_job> mixed_jobs;
+
+  /// See `OutputsReply`. The name of a part is its folder within *files*.
+  bool omits_undeclared = false;
+  std::vector<proto::OutputsReply::Part> unstored;
 };
 
 /// Receives outputs in batches when there are too many to hold in memory.
@@ -47,12 +51,14 @@ using output_sink = std::function<result<>(manifest)>;
 /// Returns the outputs that *pattern* selects; see `is_selected`. The pattern
 /// is matched within each attempt's folder or, if that finds nothing, against
 /// whole paths.
+/// @param overflow Set by users, who also get undeclared outputs.
 result<task_outputs> read_outputs(const file_access& how, const std::string& id,
                                   std::string_view pattern,
                                   const output_sink& overflow = nullptr);
 
 /// Gives a job of a run the outputs of earlier jobs: stores a tree for each
-/// such input, and makes the items for `split_files`.
+/// such input that all pieces share, and makes the items for `split_files`.
+/// Leaves fetched results out of its local inputs.
 /// @returns `invalid_argument` if an input names no output.
 result<> gather_inputs(const file_access& how, proto::TaskSpec& job);
 

@@ -54,7 +54,7 @@ std::optional<std::chrono::seconds> transfer_retries::failed(const error& why,
   else
     is_repeated = may_pass(why) && !is_full
                   && now < *stuck_since_ + transfer_stall_timeout;
-  if (!is_repeated)
+  if (!is_repeated || (is_full && !waits_for_space_))
     return std::nullopt;
   return is_full ? full_store_retry_delay : transfer_retry_delay;
 }

@@ -28,6 +28,11 @@ public:
     // nop
   }
 
+  /// Makes a full store a final failure.
+  void never_wait_for_space() {
+    waits_for_space_ = false;
+  }
+
   /// Records how many bytes are done.
   void progress(uint64_t bytes);
 
@@ -46,6 +51,8 @@ private:
   transfer_kind kind_;
 
   bool is_final_checkpoint_;
+
+  bool waits_for_space_ = true;
 
   uint64_t max_bytes_done_ = 0;
 

@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include <cerrno>
-#include <cstdio>
 #include <map>
 #include <string>
 #include <utility>
@@ -26,14 +25,6 @@
 namespace coppice {
 
 namespace {
-
-/// Where an entry is written.
-struct entry_place {
-  int dir = -1;
-  std::string name;
-  /// Temporary name until the entry is complete.
-  std::string draft;
-};
 
 /// Returns how many leading chunks of an existing file match *x*.
 int count_same_chunks(int dir, const std::string& name,
@@ -75,14 +66,11 @@ public:
 
   result<> run() {
     for (auto& x : xs_)
-      if (auto okay = begin(x); !okay)
-        return okay;
+      COPPICE_TRY(begin(x));
     for (auto& x : files_)
-      if (auto okay = write_file(x); !okay)
-        return okay;
+      COPPICE_TRY(write_file(x));
     for (auto* x : hard_links_)
-      if (auto okay = make_hard_link(*x); !okay)
-        return okay;
+      COPPICE_TRY(make_hard_link(*x));
     return ok();
   }
 
@@ -98,29 +86,25 @@ private:
       return error{ec::corrupt_store,
                    in_quotes(x.path()) + " is not a valid path"};
     auto name = x.path().rfind('/') + 1;
-    auto dir
-      = to_.enter(std::string_view{x.path()}.substr(0, name ? name - 1 : 0));
-    if (!dir)
-      return dir.error();
+    auto dir = COPPICE_TRY(
+      to_.enter(std::string_view{x.path()}.substr(0, name ? name - 1 : 0)));
     auto last = x.path().substr(name);
-    return entry_place{dir.value(), last,
+    return entry_place{dir, last,
                        ".coppice-part-" + std::to_string(stable_hash(last))};
   }
 
   /// Creates a folder or link, or records which chunks of a file must be
   /// fetched.
   result<> begin(const proto::FileEntry& x) {
-    auto place = locate_entry(x);
-    if (!place)
-      return place.error();
-    auto& [dir, name, draft] = place.value();
+    auto place = COPPICE_TRY(locate_entry(x));
+    auto& [dir, name, draft] = place;
     if (x.kind() == proto::FileEntry::FOLDER)
       return make_folder(x);
     if (x.kind() == proto::FileEntry::LINK) {
       ::unlinkat(dir, draft.c_str(), 0);
       if (::symlinkat(x.target().c_str(), dir, draft.c_str()) != 0)
         return to_.cannot_write(x.path());
-      return publish(x, place.value());
+      return to_.publish(place, x.path());
     }
     if (x.link_group() != 0
         && !link_groups_.try_emplace(x.link_group(), &x).second) {
@@ -147,67 +131,51 @@ private:
     auto first = locate_entry(*link_groups_[x.link_group()]);
     const unique_fd from{first ? ::fcntl(first.value().dir, F_DUPFD_CLOEXEC, 0)
                                : -1};
-    auto place = first ? locate_entry(x) : first;
-    if (!place)
-      return place.error();
-    auto& [dir, name, draft] = place.value();
-    ::unlinkat(dir, name.c_str(), 0);
-    if (::linkat(from.get(), first.value().name.c_str(), dir, name.c_str(), 0)
+    auto place = COPPICE_TRY(first ? locate_entry(x) : first);
+    auto& [dir, name, draft] = place;
+    ::unlinkat(dir, draft.c_str(), 0);
+    if (::linkat(from.get(), first.value().name.c_str(), dir, draft.c_str(), 0)
         != 0)
       return to_.cannot_write(x.path());
-    return ok();
+    auto done = to_.publish(place, x.path());
+    // A rename leaves both names if they are links to one file.
+    ::unlinkat(dir, draft.c_str(), 0);
+    return done;
   }
 
   result<> make_folder(const proto::FileEntry& x) {
-    auto dir = to_.enter(x.path());
-    if (!dir)
-      return dir.error();
+    auto dir = COPPICE_TRY(to_.enter(x.path()));
     // Its owner must be able to fill it, and to remove it.
-    if (::fchmod(dir.value(), x.mode() | 0700) != 0 && errno != EPERM)
+    if (::fchmod(dir, x.mode() | 0700) != 0 && errno != EPERM)
       return to_.cannot_write(x.path());
     return ok();
-  }
-
-  result<> publish(const proto::FileEntry& x, const entry_place& at) {
-    if (to_.give(at.dir, at.draft.c_str())
-        && ::renameat(at.dir, at.draft.c_str(), at.dir, at.name.c_str()) == 0)
-      return ok();
-    auto why = to_.cannot_write(x.path());
-    ::unlinkat(at.dir, at.draft.c_str(), 0);
-    return why;
   }
 
   result<> write_file(const open_file& what) {
     auto& x = *what.entry;
-    auto place = locate_entry(x);
-    if (!place)
-      return place.error();
-    auto* draft = place.value().draft.c_str();
+    auto place = COPPICE_TRY(locate_entry(x));
+    auto* draft = place.draft.c_str();
     if (what.first == 0)
-      ::unlinkat(place.value().dir, draft, 0);
+      ::unlinkat(place.dir, draft, 0);
     auto flags = what.first == 0 ? O_CREAT | O_EXCL : O_NOFOLLOW;
     unique_fd file{
-      ::openat(place.value().dir, draft, O_WRONLY | O_CLOEXEC | flags, 0600)};
+      ::openat(place.dir, draft, O_WRONLY | O_CLOEXEC | flags, 0600)};
     if (!file)
       return to_.cannot_write(x.path());
     for (auto i = what.first; i < x.chunks_size(); ++i) {
-      auto data = next_chunk();
-      if (!data)
-        return data.error();
-      if (data.value().size() != chunk_size(x, i))
+      auto data = COPPICE_TRY(next_chunk());
+      if (data.size() != chunk_size(x, i))
         return object_is_damaged(x.chunks(i));
-      if (auto okay
-          = write_all(file.get(), static_cast<uint64_t>(i) * x.chunk_bytes(),
-                      data.value(), x.path());
-          !okay)
-        return okay;
-      done_bytes_ += data.value().size();
+      COPPICE_TRY(write_all(file.get(),
+                            static_cast<uint64_t>(i) * x.chunk_bytes(), data,
+                            x.path()));
+      done_bytes_ += data.size();
     }
     if ((what.first > 0
          && ::ftruncate(file.get(), static_cast<off_t>(x.size())) != 0)
         || !restore_attributes(file.get(), x) || ::close(file.release()) != 0)
       return to_.cannot_write(x.path());
-    return publish(x, place.value());
+    return to_.publish(place, x.path());
   }
 
   result<std::string> next_chunk() {
@@ -222,10 +190,7 @@ private:
         ids.push_back(entry->chunks(chunk));
       }
       fetched_.clear();
-      auto read = read_objects(how_, ids);
-      if (!read)
-        return read.error();
-      fetched_ = std::move(read.value());
+      fetched_ = COPPICE_TRY(read_objects(how_, ids));
       next_fetched_index_ = 0;
     }
     return std::move(fetched_[next_fetched_index_++]);

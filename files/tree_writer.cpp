@@ -4,9 +4,11 @@
 #include "files/tree_writer.hpp"
 
 #include "files/chunk_cache.hpp"
+#include "files/hash_cache.hpp"
 #include "files/object_writer.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/files/file_object.hpp"
+#include "runtime/flow/reuse_key.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/text/size_text.hpp"
@@ -18,7 +20,7 @@
 #include <cerrno>
 #include <cstring>
 #include <future>
-#include <numeric>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -31,21 +33,36 @@ constexpr size_t many_small_files = 5'000;
 /// Positions in a list of files.
 using file_order = std::vector<size_t>;
 
-file_order path_order(const std::vector<scanned_file>& xs) {
-  file_order out(xs.size());
-  std::iota(out.begin(), out.end(), 0);
+manifest entries_of_scan(const std::vector<scanned_file>& xs) {
+  manifest out(xs.size());
+  std::ranges::transform(xs, out.begin(), &scanned_file::entry);
+  return out;
+}
+
+uint32_t fit_chunk_bytes(uint32_t chunk_bytes, const proto::FileEntry& x) {
+  return static_cast<uint32_t>(std::min<uint64_t>(chunk_bytes, x.size()));
+}
+
+/// Returns the files that have no chunks yet, and sets the size of these.
+file_order plan_chunks(manifest& xs, uint32_t chunk_bytes) {
+  file_order out;
+  for (size_t i = 0; i < xs.size(); ++i)
+    if (auto& x = xs[i]; x.size() > 0 && x.chunks().empty()) {
+      x.set_chunk_bytes(fit_chunk_bytes(chunk_bytes, x));
+      out.push_back(i);
+    }
   return out;
 }
 
 /// Cuts files into chunks, and adds their ids to a manifest.
 class chunk_cutter {
 public:
+  /// @param order Comes from `plan_chunks`.
   chunk_cutter(const std::vector<scanned_file>& xs, file_order order,
-               manifest& out, uint32_t chunk_bytes)
+               manifest& out)
     : xs_(xs),
       order_(std::move(order)),
-      out_(out),
-      chunk_bytes_(chunk_bytes) {
+      out_(out) {
     // nop
   }
 
@@ -56,20 +73,17 @@ public:
     std::vector<proto::FileObject> batch;
     for (batch_size size; at_ < order_.size() && !size.has_reached(limit);) {
       auto& entry = out_[order_[at_]];
-      if (offset_ == entry.size() || xs_[order_[at_]].entry.chunks_size() > 0) {
+      if (offset_ == entry.size()) {
         ++at_;
         offset_ = 0;
         continue;
       }
-      auto chunk = cut(xs_[order_[at_]]);
-      if (!chunk)
-        return chunk.error();
-      offset_ += chunk.value().size();
-      size += {1, chunk.value().size()};
-      batch.push_back(std::move(chunk.value()));
+      chunk_bytes_ = entry.chunk_bytes();
+      auto chunk = COPPICE_TRY(cut(xs_[order_[at_]]));
+      offset_ += chunk.size();
+      size += {1, chunk.size()};
+      batch.push_back(std::move(chunk));
       entry.add_chunks(batch.back().id());
-      entry.set_chunk_bytes(
-        static_cast<uint32_t>(std::min<uint64_t>(chunk_bytes_, entry.size())));
     }
     return batch;
   }
@@ -78,10 +92,8 @@ private:
   result<proto::FileObject> cut(const scanned_file& x) {
     if (x.head && offset_ < x.head->bytes())
       return cut_head(x, *x.head);
-    auto data = read_chunk(x);
-    if (!data)
-      return data.error();
-    return make_object(object_kind::chunk, std::move(data.value()));
+    auto data = COPPICE_TRY(read_chunk(x));
+    return make_object(object_kind::chunk, std::move(data));
   }
 
   /// Reads a chunk of the already stored prefix from the original file, and
@@ -135,7 +147,7 @@ private:
   /// verifies that by reading the earlier chunks again.
   bool has_only_grown(const scanned_file& x, const file_stamp& now,
                       bool is_last) const {
-    if (!x.may_grow || now.inode != x.stamp.inode || now.size <= x.stamp.size)
+    if (!x.has_grown_to(now))
       return false;
     uint64_t offset = 0;
     return !is_last
@@ -150,8 +162,8 @@ private:
   const std::vector<scanned_file>& xs_;
   file_order order_;
   manifest& out_;
-  uint32_t chunk_bytes_;
   size_t at_ = 0;
+  uint32_t chunk_bytes_ = 0;
   uint64_t offset_ = 0;
   unique_fd file_;
 };
@@ -159,16 +171,14 @@ private:
 /// Orders many small files by their hashes, which are the keys of their rows.
 /// In any other order, each file would make the managers rewrite several pages.
 result<file_order> upload_order(const std::vector<scanned_file>& xs,
-                                manifest& entries) {
+                                file_order unread, manifest& entries) {
   file_order small;
   file_order others;
-  for (size_t i = 0; i < xs.size(); ++i) {
-    auto size = entries[i].chunks().empty() ? entries[i].size() : 0;
-    (size > 0 && size <= small_chunk_bytes ? small : others).push_back(i);
-  }
+  for (auto i : unread)
+    (entries[i].size() <= small_chunk_bytes ? small : others).push_back(i);
   if (small.size() < many_small_files)
-    return path_order(xs);
-  chunk_cutter hasher{xs, small, entries, max_message_data};
+    return unread;
+  chunk_cutter hasher{xs, small, entries};
   auto batch = hasher.next();
   while (batch && !batch.value().empty())
     batch = hasher.next();
@@ -187,8 +197,7 @@ result<std::string> put_tree(object_writer& to,
   if (!pages)
     return pages.error();
   auto id = pages.value().back().id();
-  if (auto okay = to.put(std::move(pages.value())); !okay)
-    return okay.error();
+  COPPICE_TRY(to.put(std::move(pages.value())));
   return id;
 }
 
@@ -211,68 +220,107 @@ result<> put_chunks(const file_access& how, object_writer& to,
       done += x.size();
     // Read and hash the next batch during the upload, if a thread is available.
     auto next = std::async(read);
-    if (auto okay = to.put_unflushed(std::move(batch.value())); !okay)
-      return okay;
+    COPPICE_TRY(to.put_unflushed(std::move(batch.value())));
     batch = next.get();
   }
   return batch ? to.flush() : batch.error();
 }
 
+/// Gives the files their cached chunks, if the store still has all of them.
+result<> take_cached_chunks(object_writer& to,
+                            const std::vector<scanned_file>& xs,
+                            hash_cache& hashes, uint32_t chunk_bytes,
+                            manifest& entries) {
+  file_order found;
+  std::vector<std::string> ids;
+  for (size_t i = 0; i < xs.size(); ++i) {
+    auto& x = entries[i];
+    auto* known
+      = x.size() > 0 && x.chunks().empty() ? hashes.find(xs[i]) : nullptr;
+    if (!known || known->chunk_bytes() != fit_chunk_bytes(chunk_bytes, x))
+      continue;
+    x.set_chunk_bytes(known->chunk_bytes());
+    *x.mutable_chunks() = known->chunks();
+    ids.insert(ids.end(), x.chunks().begin(), x.chunks().end());
+    found.push_back(i);
+  }
+  if (found.empty())
+    return ok();
+  auto missing = COPPICE_TRY(to.keep(ids));
+  const std::set<std::string> lost{missing.begin(), missing.end()};
+  for (auto i : found)
+    if (std::ranges::any_of(entries[i].chunks(),
+                            [&](auto& id) { return lost.contains(id); }))
+      entries[i].clear_chunks();
+  return ok();
+}
+
+result<manifest> put_contents(const file_access& how, object_writer& to,
+                              const std::vector<scanned_file>& xs,
+                              hash_cache* hashes, bool is_one_input) {
+  auto entries = entries_of_scan(xs);
+  auto chunk_bytes
+    = to.chunk_bytes(is_one_input ? measure(entries).bytes() : UINT64_MAX);
+  COPPICE_TRY(check_size(entries, to.limits()));
+  if (hashes)
+    COPPICE_TRY(take_cached_chunks(to, xs, *hashes, chunk_bytes, entries));
+  auto unread = plan_chunks(entries, chunk_bytes);
+  uint64_t unread_bytes = 0;
+  for (auto i : unread)
+    unread_bytes += entries[i].size();
+  auto order = COPPICE_TRY(upload_order(xs, unread, entries));
+  chunk_cutter cutter{xs, std::move(order), entries};
+  if (auto okay = put_chunks(how, to, cutter, unread_bytes); !okay) {
+    if (okay.error().code == ec::storage_failure)
+      okay.error().message
+        += " (the files total " + render_bytes(measure(entries).bytes()) + ')';
+    return okay.error();
+  }
+  if (hashes) {
+    for (auto i : unread)
+      hashes->add(xs[i], entries[i]);
+    hashes->save();
+  }
+  return entries;
+}
+
 } // namespace
 
 result<stored_files> store_files(const file_access& how,
-                                 const std::vector<scanned_file>& xs) {
-  auto to = object_writer::open(how);
-  if (!to)
-    return to.error();
-  manifest entries(xs.size());
-  std::ranges::transform(xs, entries.begin(), &scanned_file::entry);
-  if (auto okay = check_size(entries, to.value().limits()); !okay)
-    return okay.error();
+                                 const std::vector<scanned_file>& xs,
+                                 hash_cache* hashes) {
+  auto to = COPPICE_TRY(object_writer::open(how));
+  auto entries = COPPICE_TRY(put_contents(how, to, xs, hashes, true));
   stored_files out{measure(entries)};
-  auto order = upload_order(xs, entries);
-  if (!order)
-    return order.error();
-  std::stable_partition(order.value().begin(), order.value().end(),
-                        [&](size_t i) { return !xs[i].is_optional; });
-  chunk_cutter cutter{xs, std::move(order.value()), entries,
-                      to.value().chunk_bytes(out.tree.bytes())};
-  uint64_t unread_bytes = 0;
-  for (auto& x : xs)
-    unread_bytes += x.entry.chunks().empty() ? x.entry.size() : 0;
-  if (auto okay = put_chunks(how, to.value(), cutter, unread_bytes); !okay) {
-    if (okay.error().code == ec::storage_failure)
-      okay.error().message
-        += " (the files total " + render_bytes(out.tree.bytes()) + ')';
-    return okay.error();
-  }
-  auto id = put_tree(to.value(), encode_tree(entries));
-  if (!id)
-    return id.error();
-  out.tree.set_id(id.value());
-  out.sent_bytes = to.value().sent_bytes();
-  for (auto& x : entries)
-    if (x.size() > small_chunk_bytes)
-      out.large_files.push_back(std::move(x));
+  out.tree.set_id(COPPICE_TRY(put_tree(to, encode_tree(entries))));
+  out.sent_bytes = to.sent_bytes();
+  out.entries = std::move(entries);
   return out;
+}
+
+result<manifest> store_contents(const file_access& how,
+                                const std::vector<scanned_file>& xs,
+                                hash_cache* hashes) {
+  auto to = COPPICE_TRY(object_writer::open(how));
+  return put_contents(how, to, xs, hashes, false);
 }
 
 std::optional<proto::AttachFilesRequest>
 pack_small_files(const std::vector<scanned_file>& xs) {
   if (xs.size() > 32)
     return std::nullopt;
-  manifest entries(xs.size());
-  std::ranges::transform(xs, entries.begin(), &scanned_file::entry);
+  auto entries = entries_of_scan(xs);
   proto::AttachFilesRequest out;
   *out.mutable_tree() = measure(entries);
   if (out.tree().bytes() > max_message_data / 4)
     return std::nullopt;
-  auto chunks
-    = chunk_cutter{xs, path_order(xs), entries, max_message_data}.next();
+  auto unread = plan_chunks(entries, max_message_data);
+  auto chunks = chunk_cutter{xs, std::move(unread), entries}.next();
   auto pages = chunks ? encode_tree(entries) : chunks.error();
   if (!pages)
     return std::nullopt;
   out.mutable_tree()->set_id(pages.value().back().id());
+  out.mutable_tree()->set_content(digest_files(entries));
   for (auto* some : {&chunks.value(), &pages.value()})
     for (auto& x : *some)
       *out.add_objects() = std::move(x);
@@ -280,16 +328,14 @@ pack_small_files(const std::vector<scanned_file>& xs) {
 }
 
 result<std::string> store_manifest(const file_access& how, const manifest& xs) {
-  auto to = object_writer::open(how);
-  return to ? put_tree(to.value(), encode_tree(xs)) : to.error();
+  auto to = COPPICE_TRY(object_writer::open(how));
+  return put_tree(to, encode_tree(xs));
 }
 
 result<> store_items(const file_access& how, proto::Split& x) {
-  auto to = object_writer::open(how);
-  auto id = to ? put_tree(to.value(), encode_tree(x.items())) : to.error();
-  if (!id)
-    return id.error();
-  x.set_stored_items(id.value());
+  auto to = COPPICE_TRY(object_writer::open(how));
+  auto id = COPPICE_TRY(put_tree(to, encode_tree(x.items())));
+  x.set_stored_items(id);
   x.set_count(static_cast<uint32_t>(x.items_size()));
   x.clear_items();
   return ok();

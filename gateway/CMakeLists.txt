@@ -25,6 +25,9 @@ coppice_add_layer(http ${http_sources} "${out}/description.cpp")
 # Otherwise make could run the generator for both targets at once.
 add_dependencies(coppice_http coppice_openapi)
 target_link_libraries(coppice_http PUBLIC coppice::files coppice::storage coppice::tls)
+# A false alarm of GCC in the resolver of Boost 1.74.
+target_compile_options(coppice_http PRIVATE
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow>)
 if(COPPICE_SANITIZE STREQUAL "thread")
   # Asio's fences are beside its locks, and ThreadSanitizer does not know them.
   target_compile_definitions(coppice_http PRIVATE BOOST_ASIO_DISABLE_FENCED_BLOCK)

@@ -25,6 +25,7 @@
 #include "gateway/request_forwarder.hpp"
 #include "proto/http.pb.h"
 #include "runtime/access/client_rights.hpp"
+#include "runtime/access/token_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "storage/local/lmdb_held_store.hpp"
@@ -93,8 +94,8 @@ public:
 
   result<> start(const node_config& config, gateway_sockets sockets,
                  node_surroundings here) {
-    if (auto opened = open_forwarder(config.data.dir / "held", here); !opened)
-      return opened;
+    is_insecure_ = config.node.insecure;
+    COPPICE_TRY(open_forwarder(config.data.dir / "held", here));
     start_actors(config, here);
     // Without tokens and routes, requests are refused. Clients that connect
     // meanwhile wait, since the socket is open.
@@ -254,6 +255,7 @@ private:
     options.found = std::move(x.found);
     options.local = here.services;
     options.keys = here.security.keys;
+    options.checks_accounts = !is_insecure_;
     forwarder_ = std::make_shared<forward::forwarder>(std::move(options));
     return ok();
   }
@@ -329,10 +331,6 @@ private:
     auto then = [this, kept, to](const proto::Error& failure) {
       if (failure.code() != 0 && !is_token_refused(failure))
         return to->respond(http::problem(to_error(failure)));
-      // Older managers do not know such tokens, so they count for nothing.
-      if (static_cast<ec>(failure.code()) == ec::protocol_violation)
-        std::erase_if(kept->headers,
-                      [](auto& y) { return y.first == "authorization"; });
       to->run_at_server(
         [this, kept, to] { serve(std::move(*kept), to, true); });
     };
@@ -373,7 +371,10 @@ private:
       if (auto page = answer_page(x, dashboard_files()))
         return to->respond(std::move(*page));
     auto known = book_->load();
-    if (auto found = destination_of(x))
+    auto found = destination_of(x);
+    if (!is_insecure_ && !(found && found->is_public()))
+      x.from_stranger = api::is_stranger(x, known.get(), *to);
+    if (found)
       return forward_request(std::move(*found), std::move(x), std::move(to),
                              known.get(), is_fresh);
     // An upload gets here if its service has lost the host meanwhile.
@@ -405,11 +406,11 @@ private:
       ask_cluster(std::move(call), std::move(who), std::move(to));
   }
 
-  /// Returns a check whether the sender of a call may still read.
+  /// Returns a check whether the sender of a request may still read.
   /// @param who The request without headers and body.
-  std::function<bool()> access_check(const api::routed_call& call,
+  std::function<bool()> access_check(const http::header_list& headers,
                                      http::request who) const {
-    who.headers = call.x.headers;
+    who.headers = headers;
     if (auto token = api::task_token_of(who); !token.empty())
       return watch_task_token(bridge_, std::move(token));
     return [book = book_, who = std::move(who)] {
@@ -426,7 +427,7 @@ private:
     if (auto& what = *x->request.what;
         what.method == "GET"
         && std::holds_alternative<api::streaming>(what.serve))
-      x->may_go_on = access_check(x->request, std::move(who));
+      x->may_go_on = access_check(x->request.x.headers, std::move(who));
     caf::anon_send(bridge_.get(), std::move(x));
   }
 
@@ -434,7 +435,7 @@ private:
                   http::request who, http::exchange_ptr to) {
     auto operation = call.what->operation;
     if (what == api::own_news::changes) {
-      auto may_go_on = access_check(call, std::move(who));
+      auto may_go_on = access_check(call.x.headers, std::move(who));
       caf::anon_send(
         call.x.role == proto::MEMBER ? member_news_.get() : news_.get(),
         std::make_shared<news_reader>(news_reader{
@@ -480,6 +481,10 @@ private:
       refuse(std::move(*refused), std::move(x), std::move(to), known, is_fresh);
       return;
     }
+    // WebSockets and other streams end with their token.
+    if (!found.is_public()
+        && api::bearer_token(x.headers).starts_with(token_prefix))
+      to->guard(access_check(x.headers, {}));
     api::strip_tokens(x, known, found.is_public());
     forwarder_->serve(std::move(target.value()), std::move(x), std::move(to));
   }
@@ -502,6 +507,8 @@ private:
   caf::scoped_actor self_;
   std::string node_;
   bool has_https_ = false;
+  /// See `node.insecure`.
+  bool is_insecure_ = false;
   /// How long received requests may take while the node stops.
   std::chrono::milliseconds stop_grace_{0};
   std::unique_ptr<http::server> redirect_;
@@ -536,8 +543,7 @@ result<std::unique_ptr<node_part>> start_gateway(const node_config& config,
                                                  gateway_sockets sockets,
                                                  node_surroundings here) {
   auto x = std::make_unique<gateway_part>(here.system);
-  if (auto started = x->start(config, sockets, std::move(here)); !started)
-    return started.error();
+  COPPICE_TRY(x->start(config, sockets, std::move(here)));
   return std::unique_ptr<node_part>{std::move(x)};
 }
 

@@ -9,10 +9,12 @@
 #include "runtime/access/client_rights.hpp"
 #include "runtime/json/encoding.hpp"
 #include "runtime/json/proto_json.hpp"
+#include "runtime/names/name_finder.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/task_token.hpp"
 #include "runtime/text/utf8.hpp"
 
@@ -21,7 +23,6 @@
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <optional>
 #include <utility>
 
@@ -62,11 +63,11 @@ http::response answer_to(const api::call& x, const api::question& how,
 /// Reads the header Coppice-Known-Addresses, which is "DIGEST HOST".
 std::optional<proto::KnownAddresses> known_addresses_of(const api::call& x) {
   auto text = http::find_header(x.headers, "coppice-known-addresses");
-  uint64_t digest = 0;
-  if (std::from_chars(text.begin(), text.end(), digest).ec != std::errc{})
+  auto digest = leading_number<uint64_t>(text);
+  if (!digest)
     return std::nullopt;
   proto::KnownAddresses out;
-  out.set_digest(digest);
+  out.set_digest(*digest);
   out.set_host(clean_utf8(text.substr(text.find(' ') + 1), max_host_bytes));
   return out;
 }
@@ -208,9 +209,18 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
   caf::duration longest{caf::infinite};
   if (how.is_probe)
     longest = caf::duration{options.probe};
+  auto changes_tokens = request.value().has_sign_in();
   ask(std::move(request.value()), longest,
-      [x, how, respond](const proto::Reply& reply) {
-        respond(answer_to(x->request.x, how, reply));
+      [this, x, how, respond, changes_tokens](const proto::Reply& reply) {
+        auto answer = answer_to(x->request.x, how, reply);
+        if (!changes_tokens)
+          return respond(std::move(answer));
+        if (answer.status == 404)
+          answer = api::refuse_token();
+        // The client's next request must meet the changed tokens.
+        token_waiters.emplace_back(
+          [respond, answer](auto&) { respond(answer); });
+        ask_tokens();
       });
   if (!recall)
     return;
@@ -337,10 +347,14 @@ void http_bridge_state::look_up(const std::shared_ptr<named_request>& x,
 void http_bridge_state::ask_as_is(proto::Request x, caf::duration longest,
                                   reply_handler f) {
   auto is_read = changes_nothing(x);
+  auto role = x.role();
   // CLUSTER_LINK always answers, unless it ends.
   self->request(options.cluster, longest, std::move(x))
     .then(
-      [f](const proto::Reply& reply) { f(reply); },
+      [f, role](proto::Reply& reply) {
+        censor_reply(role, reply);
+        f(reply);
+      },
       [f, is_read](const caf::error& why) {
         f(refusal(to_error(is_read ? lost_read(why) : unknown_outcome(why))));
       });

@@ -5,9 +5,9 @@
 
 #include "gateway/http/problem.hpp"
 #include "gateway/upstream/head_rules.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -32,7 +32,7 @@ std::vector<std::string_view> header_items(const http::request& x,
     for (std::string_view rest = value; !rest.empty();) {
       auto item = rest.substr(0, rest.find(','));
       rest.remove_prefix(std::min(item.size() + 1, rest.size()));
-      out.push_back(forward::trimmed(item));
+      out.push_back(trim(item, space_or_tab));
     }
   }
   return out;
@@ -44,15 +44,11 @@ std::optional<double> coding_weight(std::string_view item) {
   auto semicolon = item.find(';');
   if (semicolon == std::string_view::npos)
     return 1;
-  auto text = forward::trimmed(item.substr(semicolon + 1));
-  if (!forward::is_same_name(text.substr(0, 2), "q="))
+  auto text = trim(item.substr(semicolon + 1), space_or_tab);
+  if (!equals_ignoring_case(text.substr(0, 2), "q="))
     return std::nullopt;
-  double weight = 0;
-  auto* end = text.data() + text.size();
-  auto [stopped, code] = std::from_chars(text.data() + 2, end, weight);
-  if (code == std::errc{} && stopped == end && weight >= 0 && weight <= 1)
-    return weight;
-  return std::nullopt;
+  auto weight = parse_number<double>(text.substr(2));
+  return weight && *weight >= 0 && *weight <= 1 ? weight : std::nullopt;
 }
 
 /// Chooses by Accept-Encoding (RFC 9110, 12.5.3). A client that does not send
@@ -64,10 +60,10 @@ const web_content* choose_content(const http::request& x,
   std::optional<double> identity;
   std::optional<double> others;
   for (auto item : header_items(x, "accept-encoding")) {
-    auto name = forward::trimmed(item.substr(0, item.find(';')));
+    auto name = trim(item.substr(0, item.find(';')), space_or_tab);
     if (forward::is_listed("gzip, x-gzip", name))
       gzip = coding_weight(item);
-    else if (forward::is_same_name(name, "identity"))
+    else if (equals_ignoring_case(name, "identity"))
       identity = coding_weight(item);
     else if (name == "*")
       others = coding_weight(item);

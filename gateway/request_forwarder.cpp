@@ -33,10 +33,8 @@ result<> write_file(const std::filesystem::path& file,
     ::open(draft.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
   if (fd.get() < 0)
     return fail();
-  if (auto done = write_all(fd.get(), 0, bytes, draft); !done)
-    return done;
-  if (auto done = sync_file(fd.get(), draft); !done)
-    return done;
+  COPPICE_TRY(write_all(fd.get(), 0, bytes, draft));
+  COPPICE_TRY(sync_file(fd.get(), draft));
   if (std::rename(draft.c_str(), file.c_str()) != 0)
     return fail();
   return sync_folder(file.parent_path());

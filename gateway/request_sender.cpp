@@ -86,8 +86,9 @@ private:
 /// start with the first request.
 class request_sender {
 public:
-  request_sender(std::filesystem::path file, node_surroundings here)
-    : file_(std::move(file)),
+  request_sender(const node_config& config, node_surroundings here)
+    : file_(config.data.dir / "request-routes"),
+      is_insecure_(config.node.insecure),
       here_(std::move(here)) {}
 
   ~request_sender() {
@@ -149,6 +150,7 @@ private:
     forward::forwarder_options options;
     options.local = here_.services;
     options.keys = here_.security.keys;
+    options.checks_accounts = !is_insecure_;
     options.clients_reconnect = false;
     forwarder_ = std::make_shared<forward::forwarder>(std::move(options));
     request_forwarder_options follow;
@@ -174,6 +176,7 @@ private:
   }
 
   std::filesystem::path file_;
+  bool is_insecure_;
   node_surroundings here_;
   std::mutex mutex_;
   std::shared_ptr<boost::asio::io_context> io_
@@ -214,8 +217,8 @@ private:
 
 std::unique_ptr<node_part> start_request_sender(const node_config& config,
                                                 node_surroundings here) {
-  return std::make_unique<request_part>(std::make_shared<request_sender>(
-    config.data.dir / "request-routes", std::move(here)));
+  return std::make_unique<request_part>(
+    std::make_shared<request_sender>(config, std::move(here)));
 }
 
 } // namespace coppice

@@ -5,6 +5,7 @@
 
 #include "config/node/announced_host.hpp"
 #include "gateway/host/service_desk.hpp"
+#include "gateway/http/problem.hpp"
 #include "gateway/http/server.hpp"
 #include "runtime/os/log.hpp"
 
@@ -54,9 +55,17 @@ public:
     if (auto keys = here.security.keys)
       how.security = {[keys] { return keys->get()->for_cluster; }, keys,
                       keys->takes_plain()};
-    auto server = http::server::start(std::move(how), [desk](auto x, auto to) {
-      desk->serve(std::move(x), std::move(to));
-    });
+    auto answer
+      = [desk, checks_account = !here.security.keys
+                                && !config.node.insecure](auto x, auto to) {
+          if (checks_account && !to->is_from_owner())
+            to->respond(http::problem(403, "forbidden",
+                                      "without TLS, a worker serves only "
+                                      "gateways of root and of its own user"));
+          else
+            desk->serve(std::move(x), std::move(to));
+        };
+    auto server = http::server::start(std::move(how), std::move(answer));
     if (!server)
       return error{ec::system_failure,
                    config.where("worker.service_listen") + ": cannot listen on "
@@ -93,8 +102,7 @@ private:
 result<std::unique_ptr<node_part>>
 start_service_listener(const node_config& config, node_surroundings here) {
   auto x = std::make_unique<service_listener>();
-  if (auto started = x->start(config, here); !started)
-    return started.error();
+  COPPICE_TRY(x->start(config, here));
   return std::unique_ptr<node_part>{std::move(x)};
 }
 

@@ -14,7 +14,7 @@ if(NOT TARGET coppice::sdk)
   set_target_properties(coppice::sdk PROPERTIES
     IMPORTED_LOCATION "${_coppice_prefix}/lib/libcoppice.a"
     INTERFACE_INCLUDE_DIRECTORIES "${_coppice_prefix}/include/coppice"
-    INTERFACE_COMPILE_FEATURES cxx_std_20)
+    INTERFACE_COMPILE_FEATURES cxx_std_23)
   set(_coppice_libraries protobuf::libprotobuf OpenSSL::SSL OpenSSL::Crypto spdlog::spdlog Threads::Threads ${CMAKE_DL_LIBS})
   foreach(_name caf_io caf_core lmdb cctz edit boost_program_options yaml-cpp z)
     find_library(COPPICE_${_name} NAMES ${_name})

@@ -3,4 +3,4 @@
 
 file(GLOB_RECURSE sources CONFIGURE_DEPENDS "*.cpp")
 coppice_add_layer(planning ${sources})
-target_link_libraries(coppice_planning PUBLIC coppice::storage)
+target_link_libraries(coppice_planning PUBLIC coppice::storage coppice::files)

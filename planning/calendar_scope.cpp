@@ -10,7 +10,6 @@
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
@@ -33,8 +32,7 @@ std::vector<std::string> products_for_calendar(const table_view& view,
                                                const std::string& name) {
   auto caller = get_person(view, owner_named_by(asked.by()));
   auto global = get_definition(view, definition_kind::calendar, name);
-  if (!caller.is_member() || get_format(view) < lasting_changes_format
-      || name.find('/') != std::string::npos
+  if (!caller.is_member() || name.find('/') != std::string::npos
       || (global && global->owner() == caller.name()))
     return {};
   return {caller.products().begin(), caller.products().end()};
@@ -148,9 +146,7 @@ result<> scope_calendars(const table_view& view, proto::Request& asked) {
     }
   }
   for (auto& x : all)
-    if (auto okay = check_not_shadowing(view, owner_named_by(asked.by()), x);
-        !okay)
-      return okay;
+    COPPICE_TRY(check_not_shadowing(view, owner_named_by(asked.by()), x));
   return ok();
 }
 

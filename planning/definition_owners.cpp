@@ -6,6 +6,7 @@
 #include "planning/definition_rules.hpp"
 #include "planning/run_owners.hpp"
 #include "runtime/share/owner.hpp"
+#include "runtime/spec/spec_visitor.hpp"
 #include "storage/rows/definition_tables.hpp"
 
 #include <algorithm>
@@ -27,15 +28,6 @@ std::set<std::string> replaced_names(const proto::DefinitionCommand& x) {
   for (auto* names : {&x.remove(), &x.remove_triggers(), &x.remove_calendars()})
     out.insert(names->begin(), names->end());
   return out;
-}
-
-bool has_private_env(const proto::DefinitionCommand& x) {
-  auto has_some
-    = [](auto& y) { return !y.task().exec().private_env().empty(); };
-  return std::ranges::any_of(x.put_triggers(), has_some)
-         || std::ranges::any_of(x.put(), [&](auto& flow) {
-              return std::ranges::any_of(flow.jobs(), has_some);
-            });
 }
 
 /// Returns the authors of the stored flows that the definitions in *x* use.
@@ -64,18 +56,20 @@ author_list authors_of_used_flows(const table_view& view,
 
 } // namespace
 
-result<std::vector<std::string>> check_owners(const table_view& view,
-                                              const proto::Request& x) {
-  auto& change = x.change_flows().change();
-  if (has_private_env(change))
+result<> check_no_private_env(const proto::DefinitionCommand& x) {
+  if (any_spec(x, [](auto& y) { return !y.exec().private_env().empty(); }))
     return error{ec::invalid_argument,
                  "definitions are readable by everybody, so they cannot have "
                  "private_env; use a secret"};
+  return ok();
+}
+
+result<std::vector<std::string>> check_owners(const table_view& view,
+                                              const proto::Request& x) {
+  auto& change = x.change_flows().change();
+  COPPICE_TRY(check_no_private_env(change));
   auto caller = owner_named_by(x.by());
-  if (auto okay
-      = check_flow_owners(caller, authors_of_used_flows(view, change));
-      !okay)
-    return okay.error();
+  COPPICE_TRY(check_flow_owners(caller, authors_of_used_flows(view, change)));
   auto is_member = x.role() == proto::MEMBER;
   auto names = replaced_names(change);
   if (is_member)

@@ -14,6 +14,9 @@
 
 namespace coppice {
 
+/// @returns `invalid_argument` if a task in *x* has `private_env`.
+result<> check_no_private_env(const proto::DefinitionCommand& x);
+
 /// Checks that a member changes only their own definitions, and that no new
 /// definition uses a flow of another person who is a member.
 /// @returns If the caller is not a member: a warning for each definition of

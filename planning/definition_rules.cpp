@@ -168,8 +168,8 @@ private:
       auto& stored = known[name] = find_calendar(view_, x, name);
       return stored && !is_removed(*stored) ? &*stored : nullptr;
     };
-    auto times = schedule::make(x.schedule(), find);
-    return times ? times.value().check_use() : times.error();
+    auto times = COPPICE_TRY(schedule::make(x.schedule(), find));
+    return times.check_use();
   }
 
   /// Returns a trigger as it will be after the change.

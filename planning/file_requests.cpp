@@ -5,10 +5,13 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/store_rules.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/size_text.hpp"
 #include "storage/query/checkpoint_query.hpp"
 #include "storage/query/file_query.hpp"
+#include "storage/query/log_query.hpp"
+#include "storage/query/reuse_query.hpp"
 
 #include <algorithm>
 #include <set>
@@ -47,18 +50,10 @@ result<> check_objects(const proto::StoreFilesRequest& x,
   return product.empty() ? ok() : check_product_name(product);
 }
 
-error needs_chunks_format(const char* what) {
-  return {ec::conflict,
-          std::string{what}
-            + " needs a complete upgrade of the cluster; see 'coppice "
-              "managers' and cluster.upgrade_after"};
-}
-
 result<proto::StoreFilesCommand>
 make_store_files_command(proto::StoreFilesRequest x,
                          const file_policy& policy) {
-  if (auto okay = check_objects(x, policy); !okay)
-    return okay.error();
+  COPPICE_TRY(check_objects(x, policy));
   proto::StoreFilesCommand out;
   out.mutable_touch()->Swap(x.mutable_ids());
   out.mutable_objects()->Swap(x.mutable_objects());
@@ -69,10 +64,13 @@ make_store_files_command(proto::StoreFilesRequest x,
   out.set_max_own_bytes(policy.max_own_bytes);
   if (policy.bucket)
     *out.mutable_bucket() = *policy.bucket;
-  if (policy.format >= chunks_format && x.has_uploader())
+  if (x.has_uploader())
     *out.mutable_uploader() = x.uploader();
-  if (policy.format < chunks_format && !out.bucket().folder().empty())
-    return needs_chunks_format("a folder as files.store");
+  if (x.uploader().is_optional()) {
+    out.set_max_own_bytes(policy.max_own_bytes / 4 * 3);
+    if (auto& who = out.uploader(); who.has_max_bytes())
+      out.mutable_uploader()->set_max_bytes(who.max_bytes() / 4 * 3);
+  }
   return out;
 }
 
@@ -93,6 +91,7 @@ void set_limits(file_policy& x, const file_limits& given, uint64_t disk_bytes) {
   x.max_own_bytes = given.max_total.value_or(
     std::max(for_log.max_own_bytes, x.has_chunk_files ? disk_bytes / 2 : 0));
   if (x.bucket) {
+    x.bucket_budget_bytes = given.max_total.value_or(x.bucket_budget_bytes);
     x.max_tree_bytes = given.max_size.value_or(uint64_t{1} << 40);
     return;
   }
@@ -115,23 +114,17 @@ result<proto::Command> command_for_files(proto::Request x,
     *out.mutable_attach_files() = x.attach_files();
     out.mutable_attach_files()->clear_uploader();
   } else if (x.has_remove_outputs()) {
-    if (policy.format < chunks_format)
-      return needs_chunks_format("removing outputs");
     if (std::cmp_greater(x.remove_outputs().tasks_size(), max_message_objects))
       return error{ec::invalid_argument, "one request names too many tasks"};
     *out.mutable_remove_outputs() = x.remove_outputs();
   } else if (x.has_sweep_files()) {
     auto& sweep = *out.mutable_sweep_files() = x.sweep_files().change();
     sweep.set_grace_ms(policy.grace.count());
-    sweep.set_checkpoint_grace_ms(policy.format >= chunks_format
-                                    ? checkpoint_grace_ms(sweep.grace_ms())
-                                    : 0);
+    sweep.set_checkpoint_grace_ms(checkpoint_grace_ms(sweep.grace_ms()));
   } else {
-    auto store
-      = make_store_files_command(std::move(*x.mutable_store_files()), policy);
-    if (!store)
-      return store.error();
-    out.mutable_store_files()->Swap(&store.value());
+    auto store = COPPICE_TRY(
+      make_store_files_command(std::move(*x.mutable_store_files()), policy));
+    out.mutable_store_files()->Swap(&store);
   }
   return out;
 }
@@ -180,7 +173,7 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
                                      bool is_checkpoint) {
   if (auto& why = x.has_error() ? x.error() : x.files().error();
       why.code() != 0)
-    return error{static_cast<ec>(why.code()), why.message()};
+    return to_error(why);
   proto::Reply out;
   auto& stored = *out.mutable_store_files() = x.files().stored();
   stored.set_max_tree_bytes(policy.max_tree_bytes);
@@ -208,8 +201,12 @@ result<proto::Reply> query_files(const table_view& view,
   if (x.has_read_files())
     return as_reply(read_objects(view, x.read_files()),
                     &reply::mutable_read_files);
+  if (x.outputs().log_attempt() > 0)
+    return as_reply(find_log_terms(view, x.outputs()), &reply::mutable_outputs);
   if (x.has_outputs())
     return as_reply(find_outputs(view, x.outputs()), &reply::mutable_outputs);
+  if (x.has_find_work())
+    return as_reply(find_work(view, x.find_work()), &reply::mutable_find_work);
   if (x.has_checkpoint())
     return as_reply(read_checkpoint(view, x.checkpoint()),
                     &reply::mutable_checkpoint);

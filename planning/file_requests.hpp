@@ -6,7 +6,6 @@
 #include "proto/api.pb.h"
 #include "proto/command.pb.h"
 #include "runtime/error.hpp"
-#include "storage/tables/formats.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <chrono>
@@ -28,11 +27,11 @@ struct file_policy {
   /// Where new chunks are stored; absent: on the managers.
   std::optional<proto::Bucket> bucket{};
 
-  /// Format of the tables.
-  uint32_t format = files_format;
-
   /// Whether managers keep large chunks as files.
   bool has_chunk_files = false;
+
+  /// Limits no upload, but how long results are kept; see `space_to_free`.
+  uint64_t bucket_budget_bytes = uint64_t{1} << 40;
 
   /// Returns whether uploaders may send a large chunk in several parts.
   bool takes_parts() const {

@@ -3,13 +3,17 @@
 
 #pragma once
 
+#include "proto/api.pb.h"
 #include "proto/command.pb.h"
 #include "proto/service.pb.h"
 #include "proto/task.pb.h"
+#include "runtime/error.hpp"
 
 #include <cstdint>
 
 namespace coppice {
+
+class tables;
 
 /// The minimum format that the tables need before they accept a feature. A
 /// manager that does not know the format would ignore the feature's fields.
@@ -18,11 +22,13 @@ struct format_need {
   const char* what = ""; ///< The feature that needs it, in a user's words.
 };
 
-/// Returns the newest format that any part of *x* needs.
+/// Returns the format that *x* needs, if a leader may serve tables without it.
 format_need format_needed_by(const proto::TaskSpec& x);
 format_need format_needed_by(const proto::DefinitionCommand& x);
 format_need format_needed_by(const proto::ServiceSpec& x);
+format_need format_needed_by(const proto::Request& x);
 
-format_need format_needed_by(const proto::LimitsChange& x);
+/// Returns a human-readable error if some manager may not know *format* yet.
+result<> expect_format(const tables& from, uint32_t format);
 
 } // namespace coppice

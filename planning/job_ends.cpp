@@ -4,6 +4,7 @@
 #include "planning/job_ends.hpp"
 
 #include "runtime/task/result_list.hpp"
+#include "storage/rows/spec_reader.hpp"
 
 #include <cstdint>
 #include <optional>
@@ -44,10 +45,15 @@ job_end_reader end_reader(const table_view& view, const id_range& jobs) {
     auto last = with_result && row->state() == proto::SUCCEEDED
                   ? get_attempt(view, id, row->attempt())
                   : std::nullopt;
+    job_end out{.state = row->state(), .id = to_string(id)};
+    if (row->has_job() && !row->job().flow())
+      out.read_split = [&view, id] {
+        return spec_reader{}.read(view, id).value_or(proto::TaskSpec{}).split();
+      };
     if (!last)
-      return {.state = row->state(), .id = to_string(id)};
-    job_end out{row->state(), last->result(), last->result_lost(),
-                to_string(id)};
+      return out;
+    out.result = last->result();
+    out.result_lost = last->result_lost();
     if (out.result.empty() && out.result_lost.empty() && row->has_job()
         && !row->job().flow())
       out.result_lost = why_result_is_missing(view, parts_of(id, *row));

@@ -34,11 +34,12 @@ void manager_labels::apply(const std::string& node,
                            std::vector<std::string>& labels) const {
   std::erase(labels, manager_label);
   std::erase(labels, needed_manager_label);
-  if (!managers_.contains(node))
-    return;
-  labels.emplace_back(manager_label);
-  if (is_any_missing())
-    labels.emplace_back(needed_manager_label);
+  if (managers_.contains(node)) {
+    labels.emplace_back(manager_label);
+    if (is_any_missing())
+      labels.emplace_back(needed_manager_label);
+  }
+  std::ranges::sort(labels); // Otherwise the dispatcher does, for each pull.
 }
 
 bool manager_labels::is_any_missing() const {

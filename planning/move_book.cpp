@@ -42,10 +42,11 @@ move_book::find(const table_view& view, const lease_book& leases,
     = now_ms
       + std::max(plan_interval_ms,
                  static_cast<int64_t>(leases.size() / leases_per_interval_ms));
-  // A preempted attempt has just ended. Skip one plan: another shard may have
-  // used the freed resources without having updated its demand yet.
-  if (std::erase_if(told_, [&](auto& x) { return !leases.find(x.first); }) > 0)
-    return {};
+  // After a preempted attempt has ended, one plan gets no new victims: another
+  // shard may have used the freed resources without having updated its demand
+  // yet. That plan still protects the workers of a task that waits for more.
+  auto is_settling
+    = std::erase_if(told_, [&](auto& x) { return !leases.find(x.first); }) > 0;
   std::vector<movable> out;
   for (auto& live : get_all_live(view)) {
     attempt_key key{live.id, live.attempt};
@@ -54,7 +55,8 @@ move_book::find(const table_view& view, const lease_book& leases,
     auto* lease = leases.find(key);
     if (size == classes.end() || !lease || leases.silence_of(key))
       continue;
-    if (auto x = weigh(view, key, row, *lease, now_ms))
+    if (auto x = weigh(view, key, row, *lease, now_ms);
+        x && (x->is_leaving || !is_settling))
       out.emplace_back(std::move(*x)).size = size->second;
   }
   return out;

@@ -5,6 +5,7 @@
 
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/worker/folder_rules.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -67,8 +68,7 @@ bool can_fill_gaps(const table_view& view, const task_id& id,
 }
 
 std::string python_pool_in(const proto::TaskSpec& x) {
-  // See sdk/python/coppice/_calls/pool.py.
-  return x.name().starts_with("python pool ") ? x.name() : std::string{};
+  return is_python_pool(x) ? x.name() : std::string{};
 }
 
 } // namespace coppice

@@ -4,6 +4,7 @@
 #include "planning/run_owners.hpp"
 
 #include "planning/definition_rules.hpp"
+#include "planning/requested_run.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/share/owner.hpp"
@@ -76,6 +77,18 @@ author_list authors_of(const table_view& view, const proto::Trigger& x) {
   return out;
 }
 
+author_list authors_in_run(const proto::Request& asked,
+                           const proto::FlowRun& run,
+                           const proto::FlowsReply& known) {
+  auto& name = run.flow().name();
+  author_list out{run.is_from_file()
+                    ? definition_author{name, owner_named_by(asked.by())}
+                    : author_of(*find_flow_row(known, name))};
+  for (auto& flow : run.flows())
+    out.push_back(author_of(*find_flow_row(known, flow.name())));
+  return out;
+}
+
 result<> check_flow_owners(const std::string& owner, const author_list& flows,
                            bool runs_unasked) {
   auto x = std::ranges::find_if(flows, [&](auto& y) {
@@ -97,8 +110,7 @@ submit_by_hand(const proto::Request& asked, const definition_author& started,
                const author_list& flows, proto::TaskSpec run) {
   auto starter = owner_named_by(asked.by());
   auto is_for_member = started.is_member && starter != started.owner;
-  if (auto okay = check_flow_owners(started.owner, flows, is_for_member); !okay)
-    return okay.error();
+  COPPICE_TRY(check_flow_owners(started.owner, flows, is_for_member));
   if (is_for_member)
     run.mutable_flow()->set_started_by(starter);
   proto::Request out;
@@ -111,18 +123,25 @@ result<> check_parameter_rights(const table_view& view,
                                 const proto::Request& asked,
                                 const definition_author& started,
                                 const proto::FlowRun& run) {
-  if (!started.is_member || asked.start_flow().parameters().empty()
-      || asked.role() == proto::ADMIN || asked.by().empty()
+  if (!started.is_member || asked.role() == proto::ADMIN || asked.by().empty()
       || owner_named_by(asked.by()) == started.owner)
+    return ok();
+  auto refuse = [&](const char* what) {
+    return error{ec::forbidden, started.definition + " runs as the member "
+                                  + started.owner + ", so only " + started.owner
+                                  + " or an admin can " + what};
+  };
+  if (run.has_replaced())
+    return refuse("replace its tables and inputs; start it from its file to "
+                  "run it as yourself");
+  if (asked.start_flow().parameters().empty())
     return ok();
   auto unchanged = start_flow(
     run.flow(), {}, {run.scheduled().seconds(), run.zone()}, finder_of(run));
   if (has_same_parameters(unchanged, run)
       || is_run_of_trigger(view, started.owner, run))
     return ok();
-  return error{ec::forbidden, started.definition + " runs as the member "
-                                + started.owner + ", so only " + started.owner
-                                + " or an admin can choose its parameters"};
+  return refuse("choose its parameters");
 }
 
 } // namespace coppice

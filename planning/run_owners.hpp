@@ -37,6 +37,14 @@ author_list authors_of(const definition_list& xs);
 /// Returns the authors of the stored flows that a trigger starts.
 author_list authors_of(const table_view& view, const proto::Trigger& x);
 
+/// Returns the authors of the flows in the run that *asked* starts, with that
+/// of its own flow first. The caller is the author of a flow that is not
+/// stored.
+/// @pre *known* has the stored flows in *run*.
+author_list authors_in_run(const proto::Request& asked,
+                           const proto::FlowRun& run,
+                           const proto::FlowsReply& known);
+
 /// Checks that a definition or run of *owner* contains no code of a member
 /// other than *owner*.
 /// @param runs_unasked It runs under the separate uid of *owner*, who has not
@@ -53,8 +61,9 @@ result<proto::Request>
 submit_by_hand(const proto::Request& asked, const definition_author& started,
                const author_list& flows, proto::TaskSpec run);
 
-/// Checks that only its author and admins choose the parameters of a member's
-/// flow. Others get the defaults, or the values from a trigger of the author.
+/// Checks that only its author and admins choose the parameters, tables and
+/// inputs of a member's flow. Others get the defaults, or the values from a
+/// trigger of the author.
 /// @returns `forbidden`
 result<> check_parameter_rights(const table_view& view,
                                 const proto::Request& asked,

@@ -2,8 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 # The schema: every type that is stored, replicated, sent or shown as JSON.
-# `#include "proto/task.pb.h"` finds the generated header. (protobuf_generate of
-# CMake 3.25 would drop the folder from the path.)
+# `#include "proto/task.pb.h"` finds the generated header.
 file(GLOB schema CONFIGURE_DEPENDS "*.proto")
 set(out "${PROJECT_BINARY_DIR}/generated")
 file(MAKE_DIRECTORY "${out}")

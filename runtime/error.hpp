@@ -50,11 +50,35 @@ enum class ec : uint8_t {
 /// @relates ec
 const char* to_string(ec x) noexcept;
 
+/// What has gone wrong, for callers that need to know more than the code.
+enum class error_cause : uint8_t {
+  unspecified,
+  /// A bucket or a shared folder has failed, rather than the cluster.
+  bucket,
+  /// A file was removed while its folder was being scanned.
+  vanished_file,
+  /// Files are too many or too large for one tree.
+  beyond_limits,
+  /// A command has not written an output. Its other outputs are stored.
+  missing_output,
+  /// Like `missing_output`, but other outputs could not be stored.
+  missing_and_unstored_output,
+  /// Like `missing_output`, but the other outputs are `beyond_limits`.
+  missing_and_oversized_output,
+  /// A job for one node is larger than every node.
+  larger_than_nodes,
+  /// A path leads to a job or piece that may exist once more work has started.
+  early_path,
+};
+
 /// An error as shown to users: what happened, where, and what to do about it.
 struct error {
   ec code;
   /// One or two sentences without a full stop at the end.
   std::string message;
+  /// Decide by this or by the code, never by the message. It is neither sent
+  /// nor stored.
+  error_cause cause = error_cause::unspecified;
 };
 
 /// Renders *x* on one line: code and message.
@@ -87,3 +111,23 @@ inline auto ok() {
 }
 
 } // namespace coppice
+
+/// Yields the value of a result, or returns its error from the calling
+/// function: `auto text = COPPICE_TRY(read_file(path));`
+///
+/// A named result is copied, unless it is passed with `std::move`. The order in
+/// which the arguments of one call are evaluated is unspecified, so use the
+/// macro in only one of them. It does not work in a coroutine.
+#define COPPICE_TRY(...)                                                       \
+  COPPICE_TRY_AS(COPPICE_TRY_NAME(__COUNTER__), __VA_ARGS__)
+
+// Each use has its own variable, so that nested uses do not shadow each other.
+#define COPPICE_TRY_NAME(number) COPPICE_TRY_PASTE(number)
+#define COPPICE_TRY_PASTE(number) coppice_tried_##number
+#define COPPICE_TRY_AS(name, ...)                                              \
+  __extension__({                                                              \
+    auto name = (__VA_ARGS__);                                                 \
+    if (!(name))                                                               \
+      return std::move(name).error();                                          \
+    std::move(name).value();                                                   \
+  })

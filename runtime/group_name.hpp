@@ -3,7 +3,8 @@
 
 #pragma once
 
-#include <charconv>
+#include "runtime/text/strings.hpp"
+
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -30,10 +31,7 @@ inline std::optional<uint32_t> shard_of_group(std::string_view name) {
   constexpr std::string_view prefix = "shard-";
   if (!name.starts_with(prefix))
     return std::nullopt;
-  uint32_t number = 0;
-  auto* end = name.data() + name.size();
-  auto [at, bad] = std::from_chars(name.data() + prefix.size(), end, number);
-  return bad == std::errc{} && at == end ? std::optional{number} : std::nullopt;
+  return parse_number<uint32_t>(name.substr(prefix.size()));
 }
 
 } // namespace coppice

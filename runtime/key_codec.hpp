@@ -53,16 +53,4 @@ T read_big_endian(std::string_view in, size_t at) {
   return boost::endian::big_to_native(x);
 }
 
-/// Renders a key for messages.
-inline std::string to_hex(std::string_view bytes) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
-  std::string out;
-  for (auto byte : bytes) {
-    auto x = static_cast<unsigned char>(byte);
-    out += digits[x >> 4];
-    out += digits[x & 15];
-  }
-  return out;
-}
-
 } // namespace coppice

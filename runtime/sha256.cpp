@@ -3,6 +3,8 @@
 
 #include "runtime/sha256.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <openssl/evp.h>
 
 #include <array>
@@ -21,17 +23,15 @@ void sha256::update(std::string_view bytes) {
 }
 
 std::string sha256::finish() {
+  return to_hex(finish_bytes());
+}
+
+std::string sha256::finish_bytes() {
   std::array<unsigned char, EVP_MAX_MD_SIZE> sum{};
   unsigned size = 0;
   EVP_DigestFinal_ex(context_.get(), sum.data(), &size);
-  constexpr std::string_view digits = "0123456789abcdef";
-  std::string text;
-  for (size_t i = 0; i < size; ++i) {
-    text += digits[sum[i] >> 4];
-    text += digits[sum[i] & 15];
-  }
   begin();
-  return text;
+  return {reinterpret_cast<const char*>(sum.data()), size};
 }
 
 void sha256::free_context::operator()(evp_md_ctx_st* x) const noexcept {

@@ -25,6 +25,9 @@ public:
   /// Returns the hash of all pieces as 64 hexadecimal digits, and starts over.
   std::string finish();
 
+  /// Like `finish`, but returns 32 bytes.
+  std::string finish_bytes();
+
 private:
   struct free_context {
     void operator()(evp_md_ctx_st* x) const noexcept;

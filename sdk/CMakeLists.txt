@@ -15,7 +15,7 @@ endforeach()
 
 add_library(coppice_sdk STATIC coppice.cpp)
 add_library(coppice::sdk ALIAS coppice_sdk)
-target_compile_features(coppice_sdk PUBLIC cxx_std_20)
+target_compile_features(coppice_sdk PUBLIC cxx_std_23)
 target_include_directories(coppice_sdk SYSTEM PUBLIC "${public}" "${PROJECT_BINARY_DIR}/generated")
 target_link_libraries(coppice_sdk
   PUBLIC protobuf::libprotobuf Boost::headers

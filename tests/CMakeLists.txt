@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 include(TestSuites)
-coppice_link_quickly()
 
 # CAF's own test library. Its implementation is compiled once, in main.cpp.
 add_library(coppice_test_main STATIC support/main.cpp)
@@ -64,14 +63,13 @@ if(COPPICE_SANITIZE STREQUAL "thread")
   coppice_add_tests(thread_tests LABEL unit
     SUITES ${threaded} ${file_suites} FOLDERS tls
     LIBRARIES coppice::http coppice::planning coppice::files)
-  target_sources(thread_tests PRIVATE support/visible_locks.cpp)
   return()
 endif()
 
 coppice_add_tests(runtime_tests LABEL unit
   FOLDERS runtime tls config LIBRARIES coppice::config)
 coppice_add_tests(storage_tests LABEL unit
-  FOLDERS storage planning files LIBRARIES coppice::planning coppice::config)
+  FOLDERS storage planning files worker LIBRARIES coppice::planning coppice::worker)
 coppice_add_tests(http_tests LABEL unit
   FOLDERS gateway/http LIBRARIES coppice::http)
 coppice_add_tests(cluster_tests LABEL cluster TIMEOUT 1200
@@ -102,6 +100,7 @@ add_subdirectory(generated)
 
 coppice_add_test(unit.terminal_test FILES browser/terminal_test.mjs
   COMMAND node "${CMAKE_CURRENT_SOURCE_DIR}/browser/terminal_test.mjs")
+coppice_add_test(process.layers_test COMMAND scripts/layers_test.py)
 coppice_add_test(process.lint_test COMMAND scripts/lint_test.py)
 coppice_add_test(process.process_dump_test COMMAND scripts/process_dump_test.py)
 coppice_add_test(process.release_test COMMAND scripts/release_test.py)
@@ -125,6 +124,7 @@ if(has_dashboard)
   set(arguments $<TARGET_FILE:coppice> "${PROJECT_SOURCE_DIR}/build/browser")
   coppice_add_test(process.chat_trial COMMAND browser/chat_trial.py ${arguments})
   coppice_add_test(process.member_pages_trial COMMAND browser/member_pages_trial.py ${arguments})
+  coppice_add_test(process.sign_in_trial COMMAND browser/sign_in_trial.py ${arguments})
   foreach(part 1 2 3)
     coppice_add_test(process.dashboard_trial_${part}
       COMMAND browser/dashboard_trial.py ${arguments} --part ${part}/3)

@@ -6,6 +6,7 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <arpa/inet.h>
 #include <openssl/err.h>
@@ -137,8 +138,7 @@ certificate make_bridge(const authority& former, const certificate& next) {
 }
 
 result<certificate> issue(const authority& by, const terms& x) {
-  if (auto okay = check_terms(x); !okay)
-    return okay.error();
+  COPPICE_TRY(check_terms(x));
   auto out = blank_certificate(x.public_key, x.now, x.now + x.validity.count());
   set_common_name(out, x.holder.name());
   auto* uses = is_node(x.holder) ? "serverAuth,clientAuth" : "clientAuth";
@@ -180,9 +180,9 @@ uint32_t generation_of(X509* x) {
   char name[65] = {};
   X509_NAME_get_text_by_NID(X509_get_issuer_name(x), NID_commonName, name,
                             sizeof(name));
-  return std::string_view{name}.starts_with(prefix) ? static_cast<uint32_t>(
-           std::strtoul(name + prefix.size(), nullptr, 10))
-                                                    : 0;
+  if (!std::string_view{name}.starts_with(prefix))
+    return 0;
+  return static_cast<uint32_t>(leading_c_integer(name + prefix.size()));
 }
 
 proto::CredentialRow row_of(const certificate& x) {

@@ -89,10 +89,8 @@ result<credential> load_credential(const std::filesystem::path& file) {
                  file.string()
                    + " has a private key, and all users can read it: chmod 600 "
                    + file.string()};
-  auto text = read_file(file);
-  if (!text)
-    return text.error();
-  auto x = parse_credential(text.value());
+  auto text = COPPICE_TRY(read_file(file));
+  auto x = parse_credential(text);
   if (!x)
     return error{x.error().code, file.string() + ' ' + x.error().message};
   return x;
@@ -101,13 +99,11 @@ result<credential> load_credential(const std::filesystem::path& file) {
 result<> prepare_private_file(const std::filesystem::path& file) {
   auto dir = folder_of(file);
   if (::access(dir.c_str(), F_OK) != 0) {
-    if (auto made = make_folders(folder_of(dir)); !made)
-      return made;
+    COPPICE_TRY(make_folders(folder_of(dir)));
     if ((::mkdir(dir.c_str(), 0700) != 0 && errno != EEXIST)
         || !hand_to_owner(dir))
       return file_error("cannot create", dir);
-    if (auto synced = sync_folder(folder_of(dir)); !synced)
-      return synced;
+    COPPICE_TRY(sync_folder(folder_of(dir)));
   }
   if (::access(dir.c_str(), W_OK) != 0)
     return file_error("cannot write to", dir);
@@ -116,8 +112,7 @@ result<> prepare_private_file(const std::filesystem::path& file) {
 
 result<> save_private_file(const std::filesystem::path& file,
                            std::string_view text) {
-  if (auto ready = prepare_private_file(file); !ready)
-    return ready;
+  COPPICE_TRY(prepare_private_file(file));
   // Several clients may renew the same credential at once.
   auto next = file.string() + ".XXXXXX";
   unique_fd fd{::mkostemp(next.data(), O_CLOEXEC)};

@@ -37,8 +37,7 @@ result<> persist(session& x, deadline end, F step) {
 result<> receive_bytes(session& from, std::string& to, deadline end) {
   for (size_t at = 0, n = 0; at < to.size(); at += n) {
     auto step = [&] { return from.read(to.data() + at, to.size() - at, n); };
-    if (auto done = persist(from, end, step); !done)
-      return done;
+    COPPICE_TRY(persist(from, end, step));
   }
   return ok();
 }
@@ -79,14 +78,12 @@ result<> receive_frame(session& from, google::protobuf::MessageLite& x,
   const error garbage{ec::protocol_violation,
                       "the other end speaks another protocol"};
   std::string bytes(frame_length_bytes, '\0');
-  if (auto done = receive_bytes(from, bytes, end); !done)
-    return done;
+  COPPICE_TRY(receive_bytes(from, bytes, end));
   auto size = frame_length(bytes);
   if (size > max_greeting_bytes)
     return garbage;
   bytes.resize(size);
-  if (auto done = receive_bytes(from, bytes, end); !done)
-    return done;
+  COPPICE_TRY(receive_bytes(from, bytes, end));
   if (!x.ParseFromString(bytes))
     return garbage;
   return ok();

@@ -42,8 +42,7 @@ bool has_valid_hmac(const credential& by, const proto::Invitation& x) {
 result<proto::Invitation>
 invite_fleet(const credential& by, const proto::InviteRequest& x,
              const proto::TrustRow& trust, int64_t now) {
-  if (auto okay = check_identity(x.holder()); !okay)
-    return okay.error();
+  COPPICE_TRY(check_identity(x.holder()));
   if (x.for_ms() <= 0 || x.for_ms() > max_fleet_invitation_life.count())
     return error{ec::invalid_argument, "a fleet is invited for up to 10 years"};
   proto::Invitation out;
@@ -74,8 +73,7 @@ result<std::string> admit_to_fleet(const credential& by,
                                  + "; 'coppice tls invite fleet "
                                  + holder.fleet() + "' makes another"};
   };
-  if (auto okay = check_identity(holder); !okay)
-    return okay.error();
+  COPPICE_TRY(check_identity(holder));
   if (is_revoked(trust, holder))
     return refuse("is revoked");
   if (shown.expires_ms() <= when.now)

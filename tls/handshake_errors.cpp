@@ -4,8 +4,11 @@
 #include "tls/handshake_errors.hpp"
 
 #include "runtime/access/identity.hpp"
+#include "runtime/link/frame_header.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/text/printable.hpp"
 #include "tls/certificates.hpp"
+#include "tls/session.hpp"
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
@@ -19,8 +22,7 @@ error explain_certificate(int reason, X509* x) {
   switch (reason) {
     case X509_V_ERR_CERT_HAS_EXPIRED:
     case X509_V_ERR_CERT_NOT_YET_VALID:
-      if (auto valid = check_dates(x, wall_clock_ms()); !valid)
-        return valid.error();
+      COPPICE_TRY(check_dates(x, wall_clock_ms()));
       break;
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
     case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
@@ -71,6 +73,25 @@ error explain_failure(unsigned long code) {
       auto* reason = ERR_reason_error_string(code);
       return refuse(std::string{"TLS failed: "} + (reason ? reason : "?"));
   }
+}
+
+std::string encode_refusal(plain_refusal x) {
+  std::string out{alert_byte, 3, 3, 0, 2, 2, static_cast<char>(x)};
+  out.resize(net::frame_header::size);
+  return out;
+}
+
+std::string explain_refusal(std::string_view bytes) {
+  auto alert = encode_refusal(plain_refusal::stranger);
+  if (!bytes.starts_with(alert))
+    return "it accepts only TLS, and there is no credential here; an admin "
+           "invites people and nodes with 'coppice invite ROLE NAME'";
+  auto advice = bytes.substr(alert.size());
+  return "it admits only root and its own user; "
+         + (advice.empty() ? "for other accounts, an admin turns on TLS "
+                             "(docs/reference/security.md), or sets "
+                             "node.insecure = yes to let everybody in"
+                           : printable(advice));
 }
 
 } // namespace coppice::tls

@@ -66,8 +66,7 @@ std::string pin_of(const certificate& x) {
 result<proto::Invitation>
 invitation_book::invite(const credential& by, proto::Identity holder,
                         const proto::TrustRow& trust, int64_t now) const {
-  if (auto okay = check_identity(holder); !okay)
-    return okay.error();
+  COPPICE_TRY(check_identity(holder));
   holder.set_since_ms(std::max(now, revoked_until(trust, holder.name()) + 1));
   proto::Invitation x;
   *x.mutable_holder() = std::move(holder);
@@ -75,9 +74,7 @@ invitation_book::invite(const credential& by, proto::Identity holder,
   x.set_authority(pin_of(by.issuer));
   x.set_issuer(by.holder().name());
   remove_old();
-  if (auto saved = save_private_file(file_of(x.SerializeAsString()), "");
-      !saved)
-    return saved.error();
+  COPPICE_TRY(save_private_file(file_of(x.SerializeAsString()), ""));
   return x;
 }
 
@@ -108,8 +105,7 @@ invitation_book::redeem(const credential& by, const proto::JoinRequest& x,
                             when.validity});
   if (!granted)
     return granted;
-  if (auto saved = save_private_file(file, x.public_key()); !saved)
-    return saved.error();
+  COPPICE_TRY(save_private_file(file, x.public_key()));
   return granted;
 }
 

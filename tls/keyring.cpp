@@ -4,8 +4,8 @@
 #include "tls/keyring.hpp"
 
 #include "runtime/access/identity.hpp"
-#include "runtime/os/files.hpp"
 #include "runtime/os/log.hpp"
+#include "tls/saved_revocations.hpp"
 
 #include <sys/socket.h>
 
@@ -16,8 +16,6 @@
 namespace coppice::tls {
 
 namespace {
-
-constexpr std::string_view revocations_file_name = "revoked";
 
 constexpr size_t max_distinct_warnings = 30;
 
@@ -33,20 +31,6 @@ std::optional<std::string> distrust(const keyring::contents& x,
   return std::nullopt;
 }
 
-result<proto::TrustRow> load_revocations(const std::filesystem::path& file) {
-  proto::TrustRow x;
-  if (std::error_code ignored; !std::filesystem::exists(file, ignored))
-    return x;
-  auto bytes = read_file(file);
-  if (!bytes)
-    return bytes.error();
-  if (!x.ParseFromString(bytes.value()))
-    return error{ec::corrupt_store,
-                 file.string()
-                   + " is damaged; remove it, and the managers send it again"};
-  return x;
-}
-
 } // namespace
 
 keyring::keyring(std::filesystem::path dir, bool takes_plain)
@@ -56,16 +40,11 @@ keyring::keyring(std::filesystem::path dir, bool takes_plain)
 }
 
 result<keyring_ptr> keyring::open(std::filesystem::path dir, bool takes_plain) {
-  auto own = load_credential(dir / credential_file_name);
-  if (!own)
-    return own.error();
-  auto trust = load_revocations(dir / revocations_file_name);
-  if (!trust)
-    return trust.error();
+  auto own = COPPICE_TRY(load_credential(dir / credential_file_name));
+  auto trust = COPPICE_TRY(load_revocations(dir));
+  trust.clear_tokens();
   keyring_ptr x{new keyring{std::move(dir), takes_plain}};
-  if (auto done = x->use(std::move(own.value()), std::move(trust.value()));
-      !done)
-    return done.error();
+  COPPICE_TRY(x->use(std::move(own), std::move(trust)));
   return x;
 }
 
@@ -99,8 +78,8 @@ result<> keyring::admit(session& x, std::string_view protocol) {
 }
 
 result<> keyring::replace(credential x) {
-  auto saved = save_private_file(dir_ / credential_file_name, to_pem(x));
-  return saved ? use(std::move(x), get()->trust) : saved;
+  COPPICE_TRY(save_private_file(dir_ / credential_file_name, to_pem(x)));
+  return use(std::move(x), get()->trust);
 }
 
 result<> keyring::reload() {
@@ -109,17 +88,15 @@ result<> keyring::reload() {
   auto changed = std::filesystem::last_write_time(file, ignored);
   if (changed == changed_)
     return ok();
-  auto found = load_credential(file);
-  if (!found)
-    return found.error();
+  auto found = COPPICE_TRY(load_credential(file));
   auto last = get();
-  auto holder = found.value().holder();
+  auto holder = found.holder();
   if (describe(holder) != describe(last->own.holder()))
     return error{ec::conflict,
                  file.string() + " is the credential of " + describe(holder)
                    + "; the node continues with its previous credential"};
   changed_ = changed;
-  return use(std::move(found.value()), last->trust);
+  return use(std::move(found), last->trust);
 }
 
 result<> keyring::revoke(const proto::TrustRow& x) {
@@ -127,19 +104,14 @@ result<> keyring::revoke(const proto::TrustRow& x) {
   auto trust = last->trust;
   for (auto& y : x.revoked())
     add_revocation(trust, y);
-  auto bytes = trust.SerializeAsString();
-  if (auto done = use(last->own, std::move(trust)); !done || bytes.empty())
-    return done;
-  return save_private_file(dir_ / revocations_file_name, bytes);
+  return use(last->own, std::move(trust));
 }
 
 result<> keyring::use(credential own, proto::TrustRow trust) {
-  auto web = web_context(own.secret, chain_of(own));
-  if (!web)
-    return web.error();
+  auto web = COPPICE_TRY(web_context(own.secret, chain_of(own)));
   auto cluster = cluster_context(own);
-  auto next = std::make_shared<contents>(contents{
-    std::move(own), std::move(trust), std::move(cluster), web.value()});
+  auto next = std::make_shared<contents>(
+    contents{std::move(own), std::move(trust), std::move(cluster), web});
   std::lock_guard guard{mutex_};
   contents_ = next;
   for (auto& x : links_)

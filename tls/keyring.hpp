@@ -24,7 +24,7 @@ public:
   /// An immutable snapshot of the keyring.
   struct contents {
     credential own;
-    /// Only the revocations.
+    /// Only the revoked names.
     proto::TrustRow trust;
     context for_cluster;
     context for_web;
@@ -62,8 +62,7 @@ public:
   /// same holder.
   result<> reload();
 
-  /// Adds the revocations in *x* and saves them. They take effect even if
-  /// saving fails.
+  /// Enforces the revocations of names in *x*; see also `save_revocations`.
   result<> revoke(const proto::TrustRow& x);
 
 private:

@@ -4,6 +4,8 @@
 #include "tls/lobby.hpp"
 
 #include "runtime/os/frame.hpp"
+#include "runtime/os/peer_account.hpp"
+#include "tls/handshake_errors.hpp"
 #include "tls/local_socket.hpp"
 
 #include <netdb.h>
@@ -28,6 +30,8 @@ struct lobby::guest {
   std::string address;
   /// When the connection is closed unless it has authenticated.
   deadline leaves;
+  /// Who has connected; only a node without TLS asks.
+  result<uid_t> account = error{};
   stage at = stage::silent;
   short poll_events = POLLIN;
   frame_reader input{};
@@ -46,16 +50,18 @@ struct lobby::guest {
     complain("refuses a connection from " + address + ": " + why);
     return false;
   }
+
+  bool refuse_with(const std::string& reply, const std::string& why) {
+    size_t sent = 0;
+    line.io.write(reply.data(), reply.size(), sent);
+    return refuse(why);
+  }
 };
 
 namespace {
 
 /// First byte that a node or client without TLS sends.
 constexpr char basp_byte = '\x01';
-
-/// A TLS alert for peers without TLS, padded to the header size that BASP waits
-/// for.
-constexpr std::array<char, 32> tls_wanted{alert_byte, 3, 3, 0, 2, 2, 70};
 
 /// Maximum connections accepted before the pending handshakes are served again.
 constexpr int accepted_at_once = 16;
@@ -151,12 +157,28 @@ void lobby::accept_guests() {
     auto fd = take_connection(options_.port.get(), &from);
     if (!fd)
       return;
-    evict_guest_if_full();
     session plain{fd.get()};
-    guests_.push_back({{std::move(fd), std::move(plain)},
-                       numeric_host_of(from),
-                       deadline::clock::now() + options_.patience});
+    guest x{{std::move(fd), std::move(plain)},
+            numeric_host_of(from),
+            deadline::clock::now() + options_.patience};
+    if (options_.keys || check_account(x)) {
+      evict_guest_if_full();
+      guests_.push_back(std::move(x));
+    }
   }
+}
+
+bool lobby::check_account(guest& x) {
+  if (!options_.is_insecure) {
+    x.account = peer_account(x.line.socket.get(), socket_origin::accepted);
+    // Without a reason, the peer tries again.
+    if (!x.account && x.account.error().code == ec::system_failure)
+      return x.refuse(x.account.error().message);
+    if (!is_root_or_self(x.account))
+      return true;
+  }
+  options_.on_node(std::move(x.line));
+  return false;
 }
 
 void lobby::accept_local(int listener) {
@@ -164,10 +186,9 @@ void lobby::accept_local(int listener) {
   if (!fd)
     return;
   session plain{fd.get()};
-  auto user = local_user(fd.get(), options_.task_user);
-  // Commands of members have no role; they authenticate with their attempt's
-  // token.
-  if (!user && options_.task_user && listener == options_.local.front().get())
+  auto user = local_user(fd.get());
+  if (!user && options_.has_task_users
+      && listener == options_.local.front().get())
     user = proto::Identity{};
   if (send_now(plain, greeting_for(user ? result<>{ok()} : user.error()))
       && user)
@@ -202,6 +223,8 @@ bool lobby::detect_protocol(guest& x) {
   // warning.
   if (auto n = ::recv(fd, &first, 1, MSG_PEEK); n != 1)
     return n < 0 && errno == EAGAIN;
+  if (!options_.keys)
+    return refuse_stranger(x, first);
   if (first == handshake_byte) {
     x.line.io = session{options_.keys->get()->for_cluster, fd};
     x.at = guest::stage::shaking_hands;
@@ -211,9 +234,24 @@ bool lobby::detect_protocol(guest& x) {
     options_.on_node(std::move(x.line));
     return false;
   }
-  size_t sent = 0;
-  x.line.io.write(tls_wanted.data(), tls_wanted.size(), sent);
-  return x.refuse("the peer does not use TLS");
+  return x.refuse_with(encode_refusal(plain_refusal::tls_wanted),
+                       "the peer does not use TLS");
+}
+
+bool lobby::refuse_stranger(guest& x, char first_byte) const {
+  auto name = x.account ? account_name(x.account.value()) : "";
+  auto reply = encode_refusal(plain_refusal::stranger);
+  // A client with a credential learns that there is no TLS, and asks again.
+  if (first_byte == handshake_byte)
+    std::ranges::fill(reply, '\0');
+  else if (!x.account)
+    reply += x.account.error().message;
+  else if (!options_.advice.empty())
+    reply += options_.advice + name;
+  return x.refuse_with(reply, x.account
+                                ? "the account " + name
+                                    + " is neither root nor this node's user"
+                                : x.account.error().message);
 }
 
 bool lobby::admit(guest& x) {
@@ -270,9 +308,12 @@ proto::Greeting lobby::greeting_for(const result<>& admitted) const {
     x.set_refusal(admitted.error().message);
     return x;
   }
-  auto keys = options_.keys->get();
-  x.set_generation(keys->own.generation());
-  x.set_trusts_former(keys->own.former != nullptr);
+  x.set_version(options_.version);
+  if (options_.keys) {
+    auto keys = options_.keys->get();
+    x.set_generation(keys->own.generation());
+    x.set_trusts_former(keys->own.former != nullptr);
+  }
   return x;
 }
 

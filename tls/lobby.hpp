@@ -10,7 +10,6 @@
 #include <functional>
 #include <list>
 #include <memory>
-#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -19,14 +18,22 @@ namespace coppice::tls {
 
 /// Options for `lobby`. The callbacks run on the lobby's thread.
 struct lobby_options {
+  /// Null for a node without TLS, which admits only root and its own user.
   keyring_ptr keys;
   /// The listening TCP socket; non-blocking.
   unique_fd port;
   /// Listening Unix sockets; non-blocking. Tasks are given the name of the
   /// first.
   std::vector<unique_fd> local;
-  /// `worker.user`.
-  std::optional<uid_t> task_user;
+  /// Whether commands run as other users. Anybody may then connect to the first
+  /// local socket, and has only the rights of a task token.
+  bool has_task_users = false;
+  /// Whether a node without TLS admits everybody.
+  bool is_insecure = false;
+  /// Tells a refused account how it can be invited; its name is appended.
+  std::string advice;
+  /// The version of this program, for the greeting.
+  std::string version;
   /// Gets a connection that speaks BASP; without TLS if the keyring allows it.
   std::function<void(link)> on_node;
   std::function<void(link, const proto::Identity&)> on_client;
@@ -39,9 +46,8 @@ struct lobby_options {
   size_t max_unauthenticated = 256;
 };
 
-/// Accepts connections on a node port with TLS, and passes on only the
-/// authenticated ones. Runs on its own thread, so that unauthenticated peers
-/// delay no actor.
+/// Accepts connections on a node port, and passes on only the authenticated
+/// ones. Runs on its own thread, so that unauthenticated peers delay no actor.
 class lobby {
 public:
   /// @returns `system_failure` if it gets no thread.
@@ -70,9 +76,13 @@ private:
 
   // Each of these returns whether the connection stays in the lobby.
 
+  bool check_account(guest& x);
+
   bool serve(guest& x);
 
   bool detect_protocol(guest& x);
+
+  bool refuse_stranger(guest& x, char first_byte) const;
 
   bool admit(guest& x);
 

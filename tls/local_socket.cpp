@@ -3,12 +3,12 @@
 
 #include "tls/local_socket.hpp"
 
+#include "runtime/os/peer_account.hpp"
 #include "runtime/sha256.hpp"
 
 #include <netdb.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <unistd.h>
 
 #include <cerrno>
 #include <cstddef>
@@ -108,18 +108,14 @@ result<unique_fd> dial_beside(const std::string& host, uint16_t port) {
   return std::move(found.front());
 }
 
-result<proto::Identity> local_user(int fd, std::optional<uid_t> task_user) {
-  ucred peer{};
-  socklen_t size = sizeof(peer);
-  if (::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0
-      || (peer.uid != 0 && peer.uid != ::geteuid() && peer.uid != task_user))
+result<proto::Identity> local_user(int fd) {
+  auto uid = peer_account(fd, socket_origin::accepted);
+  if (!is_root_or_self(uid))
     return error{ec::protocol_violation, "this user needs a credential"};
   proto::Identity x;
   x.set_kind(proto::Identity::CLIENT);
-  x.set_name(peer.uid == 0           ? "root"
-             : peer.uid == task_user ? "worker.user"
-                                     : "uid-" + std::to_string(peer.uid));
-  x.set_role(peer.uid == task_user ? proto::OPERATOR : proto::ADMIN);
+  x.set_name(uid.value() == 0 ? "root" : "uid-" + std::to_string(uid.value()));
+  x.set_role(proto::ADMIN);
   return x;
 }
 

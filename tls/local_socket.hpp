@@ -9,12 +9,11 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <optional>
 #include <string>
 
-// The Unix sockets through which users and tasks reach a node with TLS on their
-// own machine. They are abstract: like ports, they need no file and end with
-// their process. Their names begin with '@'.
+// The Unix sockets through which users and tasks reach a node on their own
+// machine. They are abstract: like ports, they need no file and end with their
+// process. Their names begin with '@'.
 
 namespace coppice::tls {
 
@@ -39,8 +38,8 @@ unique_fd dial_locally(const std::string& name);
 result<unique_fd> dial_beside(const std::string& host, uint16_t port);
 
 /// Returns the user at the other end of such a socket as a client: an admin if
-/// it is root or runs the node, an operator if it is *task_user*.
-/// @returns `protocol_violation` if that user has no role.
-result<proto::Identity> local_user(int fd, std::optional<uid_t> task_user);
+/// it is root or runs the node.
+/// @returns `protocol_violation` for any other user.
+result<proto::Identity> local_user(int fd);
 
 } // namespace coppice::tls

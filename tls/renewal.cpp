@@ -35,11 +35,9 @@ certificate parse_single_certificate(const std::string& text) {
 result<credential> sign_own(credential x, const proto::Identity& holder,
                             const host_list& hosts, dates when) {
   x.secret = make_key();
-  auto own = issue({x.issuer, x.issuer_secret},
-                   {holder, x.secret, hosts, when.now, when.validity});
-  if (!own)
-    return own.error();
-  x.own = std::move(own.value());
+  x.own
+    = COPPICE_TRY(issue({x.issuer, x.issuer_secret},
+                        {holder, x.secret, hosts, when.now, when.validity}));
   return x;
 }
 
@@ -62,11 +60,9 @@ result<std::string> grant(const credential& by, const terms& x) {
   auto granted = x;
   if (!x.holder.fleet().empty())
     granted.validity = std::min(x.validity, fleet_validity);
-  auto own = issue({by.issuer, by.issuer_secret}, granted);
-  if (!own)
-    return own.error();
+  auto own = COPPICE_TRY(issue({by.issuer, by.issuer_secret}, granted));
   auto out = by;
-  out.own = std::move(own.value());
+  out.own = std::move(own);
   if (x.holder.kind() != proto::Identity::MANAGER)
     out.issuer_secret = nullptr;
   return grant_of(out);
@@ -109,8 +105,7 @@ result<std::string> answer_renewal(const credential& by,
       || !is_valid_signature(key_of(last), text_to_prove(x), x.proof()))
     return error{ec::invalid_argument,
                  "the request is not signed with a credential of this cluster"};
-  if (auto valid = check_dates(last.get(), when.now); !valid)
-    return valid.error();
+  COPPICE_TRY(check_dates(last.get(), when.now));
   auto holder = holder_of(last.get());
   // The grant for a manager would contain the CA's key, and might travel over a
   // link without TLS.

@@ -51,12 +51,8 @@ result<site_paths> list_sites(const std::filesystem::path& from) {
 result<std::vector<std::string>>
 read_site(const std::set<std::filesystem::path>& files) {
   std::vector<std::string> out;
-  for (auto& file : files) {
-    auto text = read_file(file);
-    if (!text)
-      return text.error();
-    out.push_back(std::move(text.value()));
-  }
+  for (auto& file : files)
+    out.push_back(COPPICE_TRY(read_file(file)));
   return out;
 }
 
@@ -64,13 +60,11 @@ read_site(const std::set<std::filesystem::path>& files) {
 
 result<std::vector<std::string>> pem_files::read() {
   problem_.clear();
-  auto sites = list_sites(from_);
-  if (!sites)
-    return sites.error();
+  auto sites = COPPICE_TRY(list_sites(from_));
   std::erase_if(texts_by_site_,
-                [&](auto& x) { return !sites.value().contains(x.first); });
+                [&](auto& x) { return !sites.contains(x.first); });
   std::vector<std::string> out;
-  for (auto& [name, files] : sites.value()) {
+  for (auto& [name, files] : sites) {
     auto& texts = texts_by_site_[name];
     if (auto fresh = read_site(files))
       texts = std::move(fresh.value());
@@ -107,10 +101,8 @@ result<std::vector<site>> make_sites(const std::vector<std::string>& texts,
   }
   std::vector<site> out;
   for (auto& chain : chains) {
-    auto made = web_context(secret_of(chain.front()), chain);
-    if (!made)
-      return made.error();
-    out.push_back({chain.front(), made.value()});
+    auto made = COPPICE_TRY(web_context(secret_of(chain.front()), chain));
+    out.push_back({chain.front(), made});
   }
   return out;
 }

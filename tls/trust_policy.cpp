@@ -30,8 +30,7 @@ bool leaves_majority(const trust_view& view, const std::string& revoked) {
 
 result<trust_change> plan_revocation(const trust_view& view,
                                      const std::string& name) {
-  if (auto okay = check_holder_name(name); !okay)
-    return okay.error();
+  COPPICE_TRY(check_holder_name(name));
   if (std::ranges::count(view.managers, name) > 0
       && !leaves_majority(view, name))
     return error{ec::conflict,

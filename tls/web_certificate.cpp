@@ -34,8 +34,7 @@ size_t count_pem_boundaries(std::string_view text) {
 
 result<std::shared_ptr<web_certificate>> web_certificate::open(files x) {
   std::shared_ptr<web_certificate> out{new web_certificate{std::move(x)}};
-  if (auto done = out->read(); !done)
-    return done.error();
+  COPPICE_TRY(out->read());
   return out;
 }
 

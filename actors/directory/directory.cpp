@@ -5,10 +5,10 @@
 
 #include "actors/links/home_manager.hpp"
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "runtime/access/client_rights.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/release.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
 #include "runtime/request/wish.hpp"
@@ -133,6 +133,10 @@ directory_state::on_hello(proto::Hello& x, worker_actor& from) {
   if (x.cluster() != options.cluster)
     return refuse(ec::invalid_argument,
                   other_cluster(options.cluster, x.node(), x.cluster()));
+  if (x.format() < oldest_served_format) {
+    auto why = unsupported_node(x.node());
+    return refuse(why.code, std::move(why.message));
+  }
   auto group = shard_group(x.shard());
   auto lead = leads.find(group);
   if (lead == leads.end() || !lead->second.tracker) {
@@ -367,7 +371,7 @@ directory_state::open_question(const std::string& group, caf::actor_addr whom,
     // The leader that has met damage hands over, and its successor answers.
     if (open.mapped().harmless && open.mapped().whom == self->address()
         && leaders[open.mapped().group].managers > 1
-        && reply.error().code() == static_cast<uint32_t>(ec::corrupt_store))
+        && code_of(reply.error()) == ec::corrupt_store)
       reply.mutable_error()->set_code(static_cast<uint32_t>(ec::not_leader));
     open.mapped().answer(reply);
   };
@@ -410,12 +414,8 @@ directory_state::reply_handler directory_state::noting(const lead_info& to,
     return f;
   proto::Command command;
   auto& note = *command.mutable_note();
-  if (to.store && expect_format(*to.store, counts_format)) {
-    note.set_text(wish);
-    note.set_by(x.by());
-  } else {
-    note.set_text(wish + ", by " + x.by());
-  }
+  note.set_text(wish);
+  note.set_by(x.by());
   return [this, log = to.replicator, command, f](proto::Reply& reply) {
     if (reply.has_error() || !reply.part().would_stop().empty())
       return f(reply);

@@ -16,9 +16,9 @@
 #include "runtime/health/stray_watch.hpp"
 #include "runtime/members/member_rights.hpp"
 #include "runtime/names/name_finder.hpp"
+#include "runtime/request/product_route.hpp"
 #include "runtime/request/request_copies.hpp"
 #include "runtime/request/scatter.hpp"
-#include "runtime/task/product_route.hpp"
 #include "storage/rows/cluster_identity.hpp"
 #include "tls/keyring.hpp"
 
@@ -72,7 +72,7 @@ struct directory_options {
   std::shared_ptr<stray_watch> strays = std::make_shared<stray_watch>();
   /// Null without TLS.
   std::shared_ptr<const tls::keyring> keys{};
-  /// TRUST_KEEPER; invalid without TLS.
+  /// TRUST_KEEPER; may be invalid without TLS.
   api_actor trust_keeper{};
   /// `tls.validity`.
   std::chrono::milliseconds validity{0};
@@ -247,6 +247,10 @@ struct directory_state {
   void change_token(const lead_info& to, const proto::Request& x,
                     const reply_handler& f);
 
+  /// Signs a browser in or out.
+  void change_browser(const lead_info& to, const proto::SignInRequest& x,
+                      const reply_handler& f);
+
   // -- parts: members and accounts (directory_people.cpp) ---------------------
 
   /// Returns the row of whoever *by* names; an empty one if there is none.
@@ -263,8 +267,9 @@ struct directory_state {
   void note_invitation(const lead_info& to, const proto::InviteRequest& x,
                        const reply_handler& f);
 
-  /// Pauses the triggers and stops the services of a member who is revoked.
-  void stop_work_of(const std::string& name, const reply_handler& f);
+  /// Sends the `requests_to_stop` for people who have been revoked.
+  void stop_work_of(const std::vector<std::string>& names,
+                    const reply_handler& f);
 
   /// Asks the worker of an attempt whether a token is that attempt's.
   void check_token(proto::Request& x, const reply_handler& f);
@@ -275,8 +280,8 @@ struct directory_state {
   void admit(proto::Request& x, const reply_handler& f);
 
   /// Sends the queries of *finder* with the rights of the author of *x*.
-  void resolve_names(const std::shared_ptr<name_finder>& finder,
-                     const proto::Request& x, const reply_handler& f);
+  void converse(const std::shared_ptr<conversation<proto::Reply>>& steps,
+                const proto::Request& x, const reply_handler& f);
 
   /// Makes the owner of a task the author of a request with its token.
   void admit_from_task(proto::Request& x, const reply_handler& f);
@@ -303,6 +308,14 @@ struct directory_state {
                     const reply_handler& f);
 
   proto::Reply renew(const proto::RenewRequest& x) const;
+
+  /// Returns a handler that passes a success on once this node has saved the
+  /// cluster's revocations.
+  reply_handler saving_revocations(reply_handler f);
+
+  /// Applies revocations that a restore has undone, and answers the check-in.
+  void revoke_again(const lead_info& to, const proto::TrustRow& x,
+                    const reply_handler& f);
 
   /// An answer without news of the trust says that all credentials are
   /// recorded.
@@ -364,6 +377,9 @@ struct directory_state {
   /// Sends the current definitions of a run's flow to its shard.
   void retry_latest(const proto::Request& x, const reply_handler& f);
 
+  /// Asks the shard that takes a product's new tasks what a run would reuse.
+  void find_work(proto::Request& x, const reply_handler& f);
+
   /// Changes a task, once its shard has accepted the files that *x* names.
   void change_task(proto::Request& x, const reply_handler& f);
 
@@ -385,10 +401,6 @@ struct directory_state {
   /// @param known The flow, and all flows that it runs.
   result<proto::Request> make_submit(const proto::Request& x,
                                      const proto::Reply& known) const;
-
-  /// @param known The flow, and all flows that it runs.
-  result<proto::TaskSpec> make_run(const proto::StartFlowRequest& x,
-                                   const proto::FlowsReply& known) const;
 
   /// Proposes a change of the cluster group.
   /// @param read Writes the outcome into the reply, and returns its error.

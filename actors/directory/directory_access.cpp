@@ -9,12 +9,12 @@
 #include "actors/replies.hpp"
 #include "runtime/access/client_rights.hpp"
 #include "runtime/access/people.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/members/member_view.hpp"
 #include "runtime/names/name_finder.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/task_token.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
@@ -33,7 +33,7 @@ constexpr size_t max_trees_per_check = 1'000;
 /// verified, which costs a query to a worker.
 bool depends_on_author(const proto::Request& x) {
   return x.has_caller() || x.has_resolve() || x.list().mine()
-         || x.triggers().is_for_change()
+         || x.has_find_work() || x.triggers().is_for_change()
          || x.flows().files_size() + x.flows().sources_size() > 0
          || (!changes_nothing(x) && !x.has_store_files()
              && !x.has_client_lease() && !x.has_lease_tasks()
@@ -52,7 +52,8 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   if (!x.task_token().empty())
     return admit_from_task(x, f);
   if (x.has_resolve())
-    return resolve_names(std::make_shared<name_finder>(x), x, f);
+    return converse(
+      std::make_shared<conversation<proto::Reply>>(resolve_names(x)), x, f);
   if (x.has_service_log())
     read_cluster([&](const table_view& view) {
       auto row = get_service(view, x.service_log().service());
@@ -60,10 +61,7 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
                                               : 0);
     });
   auto caller = person_named_by(x.by());
-  // An older gateway sends anonymous requests for data that all members may
-  // see.
-  if (x.role() == proto::MEMBER && !caller.is_member() && !x.by().empty()
-      && options.is_manager)
+  if (x.role() == proto::MEMBER && !caller.is_member() && options.is_manager)
     return reply_with_refusal(
       f, {ec::forbidden, x.by()
                            + " is not in the list of members; an admin "
@@ -72,6 +70,8 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   // it refers to were checked when the trigger was defined.
   if (caller.is_member() && x.role() != proto::TOKEN_ROLE_UNKNOWN)
     x.set_role(proto::MEMBER);
+  if (x.role() == proto::VIEWER && x.has_outputs())
+    x.mutable_outputs()->clear_with_undeclared();
   if (x.role() != proto::MEMBER) {
     auto targets = code_targets_of(x);
     if (x.role() == proto::ADMIN || x.by().empty()
@@ -100,23 +100,36 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   };
   if (x.has_remove_environment())
     return remove_own_environment(caller, x, f);
-  check_objects(caller, named.value(), f,
-                [this, x, censored]() mutable { route(x, censored); });
+  auto proceed = [this, caller, f, censored,
+                  objects = named.value()](const proto::Request& y) {
+    check_objects(caller, objects, f, [this, request = y, censored]() mutable {
+      route(request, censored);
+    });
+  };
+  if (!x.outputs().with_undeclared())
+    return proceed(x);
+  // Other members of the product get only the declared outputs.
+  auto declared = x;
+  declared.mutable_outputs()->clear_with_undeclared();
+  check_objects(
+    caller, {named_objects::to_stop, named.value().tasks},
+    [proceed, declared](proto::Reply&) { proceed(declared); },
+    [proceed, x] { proceed(x); });
 }
 
-void directory_state::resolve_names(const std::shared_ptr<name_finder>& finder,
-                                    const proto::Request& x,
-                                    const reply_handler& f) {
-  if (auto answer = finder->answer())
-    return f(*answer);
+void directory_state::converse(
+  const std::shared_ptr<conversation<proto::Reply>>& steps,
+  const proto::Request& x, const reply_handler& f) {
+  if (steps->is_done())
+    return f(steps->answer());
   proto::Request caller;
   caller.set_by(x.by());
   caller.set_role(x.role());
-  auto query = finder->next();
+  auto query = steps->next();
   query.MergeFrom(caller);
-  admit(query, [this, finder, caller, f](proto::Reply& reply) {
-    finder->on_reply(reply);
-    resolve_names(finder, caller, f);
+  admit(query, [this, steps, caller, f](proto::Reply& reply) {
+    steps->on_reply(reply);
+    converse(steps, caller, f);
   });
 }
 

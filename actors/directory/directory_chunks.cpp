@@ -6,6 +6,7 @@
 #include "actors/directory/directory.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/refusal.hpp"
 
 namespace coppice {
 
@@ -23,12 +24,10 @@ result<proto::ChunksReply> use_chunk_folder(chunk_folder& folder,
                                             const proto::ChunksRequest& x) {
   if (!x.has_read())
     return folder.write(x);
-  auto data
-    = folder.read(x.read(), x.offset(), std::min(x.size(), max_message_data));
-  if (!data)
-    return data.error();
+  auto data = COPPICE_TRY(
+    folder.read(x.read(), x.offset(), std::min(x.size(), max_message_data)));
   proto::ChunksReply out;
-  out.set_data(std::move(data.value()));
+  out.set_data(std::move(data));
   return out;
 }
 
@@ -63,7 +62,7 @@ struct chunk_replication {
   void record_reply(uint64_t member, const proto::Reply& peer_reply) {
     pending.erase(member);
     // Pass these errors on, because the sender can act on them.
-    if (auto code = static_cast<ec>(peer_reply.error().code());
+    if (auto code = code_of(peer_reply.error());
         code == ec::not_found || code == ec::storage_failure)
       failure = peer_reply;
     if (!peer_reply.has_error())

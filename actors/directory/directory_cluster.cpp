@@ -252,7 +252,11 @@ proto::Reply directory_state::shards() const {
   for (auto& trouble : options.troubles->get())
     out.add_troubles(std::move(trouble));
   out.set_lost_data(lost_data());
-  for (auto& [group, own] : leads) {
+  // A shard counts before its replica has started, and every cluster gets one.
+  auto groups = leads;
+  for (uint32_t i = 0, n = std::max(shard_count(), 1u); i < n; ++i)
+    groups.try_emplace(shard_group(i));
+  for (auto& [group, own] : groups) {
     auto& x = *out.add_shards();
     x.set_group(group);
     x.set_term(own.term);

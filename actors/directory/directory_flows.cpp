@@ -7,11 +7,11 @@
 #include "actors/replies.hpp"
 #include "planning/definition_owners.hpp"
 #include "planning/definition_rules.hpp"
+#include "planning/requested_run.hpp"
 #include "planning/run_owners.hpp"
-#include "runtime/flow/flow_start.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/share/owner.hpp"
-#include "runtime/text/spelling.hpp"
+#include "runtime/trigger/run_replacements.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/last_run_rows.hpp"
 
@@ -64,8 +64,7 @@ proto::Reply directory_state::flows(const proto::Request& request) const {
 void directory_state::start_run(const proto::Request& x,
                                 const reply_handler& f) {
   // The leader knows every change; this manager's tables may lag behind.
-  proto::Request definition;
-  definition.mutable_flows()->add_names(x.start_flow().name());
+  auto definition = ask_for_flows_of(x.start_flow());
   ask(cluster_group, std::move(definition), [this, x, f](proto::Reply& reply) {
     if (reply.has_error())
       return f(reply);
@@ -82,12 +81,16 @@ void directory_state::start_run(const proto::Request& x,
 result<proto::Request>
 directory_state::make_submit(const proto::Request& x,
                              const proto::Reply& known) const {
-  auto run = make_run(x.start_flow(), known.flows());
+  auto& name = flow_name_of(x.start_flow());
+  auto run = make_requested_run(x.start_flow(), known.flows(), wall_clock_ms());
+  if (!run && run.error().code == ec::not_found)
+    read_cluster([&](const table_view& view) {
+      run = no_such_definition(view, name, false);
+    });
   if (!run)
     return run.error();
-  auto flows = authors_of(definitions_in(known));
-  auto& started = *std::ranges::find(flows, x.start_flow().name(),
-                                     &definition_author::definition);
+  auto flows = authors_in_run(x, run.value().flow(), known.flows());
+  auto& started = flows.front();
   // Without the row of a member, `submit` would not restrict the run.
   result<> okay = to_error(not_leader(cluster_group).error());
   if (!started.is_member)
@@ -99,33 +102,6 @@ directory_state::make_submit(const proto::Request& x,
   if (!okay)
     return okay.error();
   return submit_by_hand(x, started, flows, std::move(run.value()));
-}
-
-result<proto::TaskSpec>
-directory_state::make_run(const proto::StartFlowRequest& x,
-                          const proto::FlowsReply& known) const {
-  auto find = [&known](const std::string& flow) -> const proto::Flow* {
-    for (auto& item : known.flows())
-      if (item.definition().flow().name() == flow)
-        return &item.definition().flow();
-    return nullptr;
-  };
-  auto* flow = find(x.name());
-  if (!flow) {
-    auto why = error{ec::not_found, "there is no flow " + in_quotes(x.name())};
-    read_cluster([&](const table_view& view) {
-      why = no_such_definition(view, x.name(), false);
-    });
-    return why;
-  }
-  auto when = x.scheduled_ms() > 0 ? x.scheduled_ms() : wall_clock_ms();
-  if (auto found = time_zone::find(x.zone()); !found)
-    return error{ec::invalid_argument, "zone: " + found.error().message};
-  auto& zone = x.zone().empty() ? flow->trigger().zone() : x.zone();
-  auto spec = start_flow(*flow, x.parameters(), {when / 1'000, zone}, find);
-  if (spec)
-    spec.value().set_idempotency_key(x.idempotency_key());
-  return spec;
 }
 
 } // namespace coppice

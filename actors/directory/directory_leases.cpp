@@ -206,11 +206,6 @@ void directory_state::visit_for_leases(const lease_walk_ptr& x,
 
 void directory_state::watch_for_tasks(const lease_walk_ptr& x, uint32_t shard,
                                       std::chrono::milliseconds wait) {
-  // An older leader would take a watch for a visit.
-  uint32_t format = 0;
-  read_cluster([&](const table_view& view) { format = get_format(view); });
-  if (format < lasting_changes_format)
-    return revisit_later(*x, shard);
   auto request = x->request_for(wait);
   request.set_is_watch(true);
   ask(shard_group(shard), std::move(request),

@@ -5,14 +5,12 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/share/owner.hpp"
 #include "storage/query/people_query.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -69,8 +67,6 @@ void directory_state::change_person(const lead_info& to,
                                     const proto::PersonCommand& x,
                                     const reply_handler& f) {
   auto okay = check_person_change(x);
-  if (okay)
-    okay = expect_format(*to.store, members_format);
   if (okay && (x.is_member() || !x.account().empty()))
     read_cluster([&](const table_view& view) { okay = check_only_tls(view); });
   if (okay)
@@ -94,25 +90,27 @@ void directory_state::note_invitation(const lead_info& to,
   *change.mutable_products() = x.products();
   if (x.has_account())
     change.set_account(x.account());
-  auto has_row = !person_named_by(author_for(change.name())).name().empty();
-  // Before `members_format`, an operator's default product is recorded only in
-  // the invitation.
-  auto stores_products
-    = !x.products().empty() && expect_format(*to.store, members_format);
-  auto needs_row
-    = has_row || change.is_member() || x.has_account() || stores_products;
+  // The row ends a revocation before the new credential is recorded.
+  auto is_known = false;
+  read_cluster([&](const table_view& view) {
+    is_known = !get_person(view, change.name()).name().empty()
+               || is_locked_out(view, change.name());
+  });
+  auto needs_row = is_known || change.is_member() || x.has_account()
+                   || !x.products().empty();
   if (proto::Reply nothing;
       x.holder().kind() != proto::Identity::CLIENT || !needs_row)
     return f(nothing);
   change_person(to, change, f);
 }
 
-void directory_state::stop_work_of(const std::string& who,
+void directory_state::stop_work_of(const std::vector<std::string>& names,
                                    const reply_handler& f) {
   std::vector<proto::Request> all;
   read_cluster([&](const table_view& view) {
-    if (get_person(view, who).is_member())
-      all = requests_to_stop(view, who);
+    for (const auto& who : names)
+      for (auto& x : requests_to_stop(view, who))
+        all.push_back(std::move(x));
   });
   send_in_sequence(*this, std::move(all), f);
 }

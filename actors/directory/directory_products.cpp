@@ -5,14 +5,11 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
-#include "planning/format_needs.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/share/usage.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -84,8 +81,7 @@ void directory_state::set_limits(const lead_info& to,
                                  const proto::LimitsRequest& x,
                                  const reply_handler& f) {
   for (auto& okay :
-       {check_product_name(x.product()), check_limits(x.change().set()),
-        expect_format(*to.store, format_needed_by(x.change()).format)})
+       {check_product_name(x.product()), check_limits(x.change().set())})
     if (!okay) {
       auto reply = refusal(okay.error());
       return f(reply);

@@ -1,14 +1,17 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// The part of the DIRECTORY that retries and changes tasks. The shard of a run
-// stores the flow definition that the run started with, and the cluster group
-// stores the current definition.
+// The part of the DIRECTORY that retries and changes tasks, and finds work to
+// reuse. The shard of a run stores the flow definition that the run started
+// with, and the cluster group stores the current definition.
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
 #include "planning/run_owners.hpp"
+#include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/refusal.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/run_renewal.hpp"
 
@@ -63,13 +66,27 @@ void directory_state::retry(proto::Request& x, const reply_handler& f) {
 
 void directory_state::retry_latest(const proto::Request& x,
                                    const reply_handler& f) {
-  auto forward = [this, request = x, f](const std::string& owner,
+  auto forward = [this, request = x, f](const proto::Task& run,
                                         proto::Reply& found) mutable {
     auto& latest = *request.mutable_retry_latest()->mutable_definitions()
       = definitions_in(found);
-    if (auto okay = check_flow_owners(owner, authors_of(latest)); !okay)
+    if (auto okay = check_flow_owners(run.owner(), authors_of(latest)); !okay)
       found = refusal(okay.error());
-    found.has_error() ? f(found) : route_ids(request, f);
+    if (found.has_error())
+      return f(found);
+    if (trees_of(run.spec()).empty())
+      return route_ids(request, f);
+    proto::Request match;
+    *match.mutable_match_inputs() = request.retry_latest();
+    route_ids(match, [this, request, f](proto::Reply& reply) mutable {
+      if (!reply.has_error())
+        *request.mutable_retry_latest()->mutable_definitions()
+          = definitions_in(reply);
+      // For 0.13. Its managers do not know the request.
+      else if (code_of(reply.error()) != ec::protocol_violation)
+        return f(reply);
+      route_ids(request, f);
+    });
   };
   proto::Request get;
   get.mutable_get()->add_ids(x.retry_latest().id());
@@ -79,11 +96,37 @@ void directory_state::retry_latest(const proto::Request& x,
       return f(reply);
     auto& items = reply.get().items();
     if (items.empty() || !items[0].task().spec().has_flow())
-      return forward("", reply); // The task's shard reports the error.
+      return forward({}, reply); // The task's shard reports the error.
     auto& run = items[0].task().spec().flow();
     auto& flow = run.flow().name();
     ask_definitions({flow}, {run.trigger().empty() ? flow : run.trigger()},
-                    std::bind_front(forward, items[0].task().owner()));
+                    std::bind_front(forward, items[0].task()));
+  });
+}
+
+void directory_state::find_work(proto::Request& x, const reply_handler& f) {
+  auto& query = *x.mutable_find_work();
+  if (query.owner().empty())
+    query.set_owner(owner_named_by(x.by()));
+  auto answer
+    = [name = query.owner(), owner = person_named_by(author_for(query.owner())),
+       f](proto::Reply& reply) {
+        if (reply.has_error())
+          return f(reply);
+        reply.mutable_find_work()->set_owner(name);
+        if (runs_apart(owner))
+          *reply.mutable_find_work()->mutable_run_as() = run_as_for(owner);
+        f(reply);
+      };
+  proto::Request wanted;
+  wanted.mutable_products()->add_names(query.product());
+  ask(cluster_group, std::move(wanted), [this, x, answer](proto::Reply& reply) {
+    if (reply.has_error())
+      return answer(reply);
+    // Any shard knows that a new product has no work.
+    auto& found = reply.products().products();
+    auto is_new = found.empty() || found[0].shards().empty();
+    ask(shard_group(is_new ? 0 : *found[0].shards().rbegin()), x, answer);
   });
 }
 

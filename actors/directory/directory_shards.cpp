@@ -115,11 +115,10 @@ void directory_state::route_to_all(proto::Request& x, const reply_handler& f) {
       return list_task_regenerations(x, f);
     case proto::Request::kUsage:
       return add_up_usage(x, f);
+    case proto::Request::kFindWork:
+      return find_work(x, f);
     case proto::Request::kDemand:
-      if (x.demand().has_to_shard())
-        return ask(shard_group(x.demand().to_shard()), x, f);
-      return ask_all(
-        all_shards(), x, [](const auto&) { return proto::Reply{}; }, f);
+      return ask(shard_group(x.demand().to_shard()), x, f);
     default:
       return list_nodes(x.nodes(), f);
   }
@@ -318,7 +317,7 @@ void directory_state::count(const proto::Request& x, const reply_handler& f) {
 void directory_state::release(proto::Request& x, const reply_handler& f) {
   ask(cluster_group, x, [this, x, f](proto::Reply& listed) {
     // A node that has just joined may run tasks although it is not in the list.
-    auto code = static_cast<ec>(listed.error().code());
+    auto code = code_of(listed.error());
     if (listed.has_error() && code != ec::not_found)
       return f(listed);
     ask_all(all_shards(), x, merge_releases, [listed, f](proto::Reply& reply) {

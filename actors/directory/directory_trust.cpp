@@ -5,11 +5,13 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/access/revocations.hpp"
 #include "runtime/access/sign_ins.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/trigger/firing.hpp"
 #include "storage/query/people_query.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
@@ -35,6 +37,28 @@ void add_current_managers(const table_view& view, auto& out) {
   for (auto& row : get_managers(view))
     if (!row.removed())
       *out.add_managers() = row;
+}
+
+/// Appends what an admin may have to do after revoking *name*.
+void add_aftermath(const table_view& view, const std::string& name,
+                   std::string& out) {
+  auto add = [&](const std::string& x) {
+    out += (out.empty() || x.empty() ? "" : "; ") + x;
+  };
+  // A person who has only a token is no misspelled name.
+  if (get_token(view, name) && !get_credential(view, name))
+    out.clear();
+  auto is_complete = get_format(view) >= safe_defaults_format
+                     || get_person(view, name).is_member();
+  add(describe_surviving_tokens(get_tokens(view), name, !is_complete));
+  std::vector<std::string> triggers;
+  for (auto& row : get_triggers_of(view, name))
+    triggers.push_back(trigger_in(row).name());
+  if (!triggers.empty())
+    add((is_complete
+           ? "these triggers are paused until somebody takes them over: "
+           : "these triggers still run: ")
+        + some_names(triggers));
 }
 
 } // namespace
@@ -63,11 +87,11 @@ result<> directory_state::complete_fleet(proto::InviteRequest& x) const {
     return error{ec::conflict,
                  "a node or client has the name " + fleet
                    + ", and would be revoked with the fleet; choose another"};
-  return expect_format(*leads.at(cluster_group).store, fleets_format);
+  return ok();
 }
 
 void directory_state::invite(proto::Request& x, const reply_handler& f) {
-  if (!options.trust_keeper) {
+  if (!options.keys) {
     auto reply = missing_credential_reply(options.node);
     return f(reply);
   }
@@ -97,8 +121,7 @@ void directory_state::invite(proto::Request& x, const reply_handler& f) {
         = who.holder().role() == proto::MEMBER || who.has_account();
       ask(cluster_group, note,
           [made, must_be_stored, f](proto::Reply& stored) mutable {
-            auto is_conflict
-              = stored.error().code() == static_cast<uint32_t>(ec::conflict);
+            auto is_conflict = code_of(stored.error()) == ec::conflict;
             f(is_conflict || (stored.has_error() && must_be_stored) ? stored
                                                                     : made);
           });
@@ -111,15 +134,9 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
   auto keys = options.keys ? options.keys->get() : nullptr;
   tls::trust_view known{
     keys ? &keys->own : nullptr, {}, {}, {}, wall_clock_ms()};
-  std::string remaining;
   auto read = read_cluster([&](const table_view& view) {
     known.trust = get_trust(view);
     known.rows = get_credentials(view);
-    // The tokens of a member end with the member.
-    if (x.trust().has_revoke()
-        && !get_person(view, x.trust().revoke()).is_member())
-      remaining
-        = describe_surviving_tokens(get_tokens(view), x.trust().revoke());
     for (auto& row : get_managers(view))
       known.managers.push_back(row.name());
   });
@@ -135,27 +152,27 @@ void directory_state::answer_trust(const lead_info& to, const proto::Request& x,
     });
     return f(reply);
   }
-  if (auto okay = expect_format(*to.store, trust_format); !okay)
-    return answer(refusal(okay.error()));
   auto change = plan_change(known, x.trust());
   if (!change)
     return answer(refusal(change.error()));
-  if (auto& text = change.value().warning; !remaining.empty())
-    text += (text.empty() ? "" : "; ") + remaining;
+  if (x.trust().has_revoke())
+    read_cluster([&](const table_view& view) {
+      add_aftermath(view, x.trust().revoke(), change.value().warning);
+    });
   proto::Command command;
   *command.mutable_trust() = std::move(change.value().command);
   auto stop_work = [this, who = x.trust().revoke(), f](proto::Reply& reply) {
     if (reply.has_error() || who.empty())
       return f(reply);
-    stop_work_of(who, [reply, f](proto::Reply& stopped) mutable {
+    stop_work_of({who}, [reply, f](proto::Reply& stopped) mutable {
       if (stopped.has_error())
         stopped.mutable_error()->mutable_message()->insert(
-          0, "the member is revoked, but revoke them again to stop their "
+          0, "the name is revoked, but revoke it again to stop its "
              "triggers and services: ");
       f(stopped.has_error() ? stopped : reply);
     });
   };
-  change_cluster(to, std::move(command), stop_work,
+  change_cluster(to, std::move(command), saving_revocations(stop_work),
                  [warning = change.value().warning](const proto::Outcome& said,
                                                     proto::Reply& reply) {
                    reply.mutable_trust()->set_warning(warning);
@@ -183,18 +200,62 @@ proto::Reply directory_state::renew(const proto::RenewRequest& x) const {
   return reply;
 }
 
+directory_state::reply_handler
+directory_state::saving_revocations(reply_handler f) {
+  return [this, f = std::move(f)](proto::Reply& reply) {
+    if (reply.has_error() || !options.trust_keeper)
+      return f(reply);
+    proto::Request save;
+    read_cluster([&](const table_view& view) {
+      *save.mutable_check_in()->mutable_remembered() = get_whole_trust(view);
+    });
+    deliver(options.trust_keeper, std::move(save),
+            [reply, f](proto::Reply&) mutable { f(reply); });
+  };
+}
+
+void directory_state::revoke_again(const lead_info& to,
+                                   const proto::TrustRow& x,
+                                   const reply_handler& f) {
+  auto send_trust = [this, f](proto::Reply& done) {
+    proto::Reply reply = not_leader(cluster_group);
+    read_cluster([&](const table_view& view) {
+      *reply.mutable_check_in()->mutable_trust() = get_whole_trust(view);
+    });
+    f(done.has_error() ? done : reply);
+  };
+  proto::Command command;
+  auto& missing = *command.mutable_trust()->mutable_remembered();
+  read_cluster([&](const table_view& view) {
+    missing = missing_revocations(get_whole_trust(view), x);
+  });
+  if (proto::Reply nothing; missing.ByteSizeLong() == 0)
+    return send_trust(nothing);
+  std::vector<std::string> names;
+  for (auto& person : missing.revoked())
+    names.push_back(person.name());
+  auto stop_work = [this, names, send_trust](proto::Reply& reply) {
+    reply.has_error() ? send_trust(reply) : stop_work_of(names, send_trust);
+  };
+  change_cluster(to, std::move(command), stop_work,
+                 [](auto& said, auto&) { return &said.trust().error(); });
+}
+
 void directory_state::check_in(const lead_info& to,
                                const proto::CheckInRequest& x,
                                const reply_handler& f) {
   auto answer = [&f](proto::Reply reply) { f(reply); };
-  if (auto okay = expect_format(*to.store, trust_format); !okay)
-    return answer(refusal(ec::conflict, okay.error().message));
+  if (x.remembered().ByteSizeLong() > 0
+      && expect_format(*to.store, safe_defaults_format))
+    return revoke_again(to, x.remembered(), f);
   proto::TrustRow trust;
   proto::CheckInReply known_managers;
   credential_rows unrecorded{x.clients().begin(), x.clients().end()};
   unrecorded.push_back(x.credential());
   auto read = read_cluster([&](const table_view& view) {
     trust = get_trust(view);
+    if (trust.version() != x.known())
+      trust = get_whole_trust(view);
     add_current_managers(view, known_managers);
     std::erase_if(unrecorded, [&](auto& used) {
       // The credentials of fleet nodes are not recorded.

@@ -5,15 +5,22 @@
 
 #include "actors/replies.hpp"
 #include "files/changed_inputs.hpp"
+#include "files/equal_inputs.hpp"
 #include "files/object_reader.hpp"
 #include "files/object_writer.hpp"
 #include "files/s3/calls.hpp"
+#include "files/stored_logs.hpp"
 #include "planning/changes/change_plan.hpp"
+#include "planning/format_needs.hpp"
 #include "runtime/files/file_object.hpp"
+#include "runtime/flow/nested_flows.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "storage/query/log_query.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -25,6 +32,9 @@ namespace {
 /// Maximum number of concurrent relayed transfers. Each takes a thread, and the
 /// memory for one message.
 constexpr size_t max_relays = 64;
+
+/// How long a refused upload asks for space; longer than a `history_pause`.
+constexpr auto wanted_space_life = std::chrono::minutes{2};
 
 proto::Reply reply_or_refusal(result<proto::Reply> x) {
   return x ? std::move(x.value()) : refusal(x.error());
@@ -61,22 +71,29 @@ result<> touch_trees(const file_access& how,
   proto::Request request;
   request.mutable_store_files()->mutable_ids()->Assign(trees.begin(),
                                                        trees.end());
-  auto reply = send_one_request(how, std::move(request));
-  if (!reply)
-    return reply.error();
-  auto& missing = reply.value().store_files().missing();
+  auto reply = COPPICE_TRY(send_one_request(how, std::move(request)));
+  auto& missing = reply.store_files().missing();
   return missing.empty() ? result<>{ok()} : object_is_gone(missing[0]);
+}
+
+void keep_inputs_of_run(const file_access& how, const proto::FlowRun& run,
+                        proto::DefinitionRow& x) {
+  auto& own = run.flow();
+  auto* old
+    = x.flow().name() == own.name() ? &own : finder_of(run)(x.flow().name());
+  if (old && x.has_flow())
+    keep_equal_inputs(how, *old, *x.mutable_flow());
+  else if (x.trigger().has_task() && own.jobs_size() == 1)
+    keep_equal_inputs(how, own.jobs(0).task(),
+                      *x.mutable_trigger()->mutable_task());
 }
 
 result<proto::Reply> relay_chunks(file_access how,
                                   const proto::StoreFilesCommand& x) {
   how.uploader = x.uploader();
   how.shared_folder = x.bucket().folder();
-  auto to = object_writer::open(how);
-  auto done = to ? to.value().put({x.objects().begin(), x.objects().end()})
-                 : to.error();
-  if (!done)
-    return done.error();
+  auto to = COPPICE_TRY(object_writer::open(how));
+  COPPICE_TRY(to.put({x.objects().begin(), x.objects().end()}));
   proto::Reply out;
   out.mutable_store_files();
   return out;
@@ -91,11 +108,10 @@ void report_upload_outcome(node_troubles& to, const result<>& outcome) {
                                     + outcome.error().message);
 }
 
-file_policy file_options::policy_at(uint32_t format) const {
+file_policy file_options::current_policy() const {
   auto out = policy;
-  out.format = format;
   if (chunks) {
-    out.has_chunk_files = format >= chunks_format;
+    out.has_chunk_files = true;
     set_limits(out, limits,
                chunks->cluster.with(&chunk_cluster::smallest_disk));
   }
@@ -110,6 +126,10 @@ file_desk_state::~file_desk_state() {
 caf::result<proto::Reply> file_desk_state::on_request(proto::Request& x) {
   if (x.has_check_change())
     return check_change(x.check_change());
+  if (x.has_match_inputs())
+    return match_inputs(x.match_inputs());
+  if (x.has_log())
+    return read_log(x.log());
   return changes_files(x) ? change(x) : query(x);
 }
 
@@ -131,25 +151,57 @@ file_desk_state::check_change(const proto::ChangeRequest& x) {
   });
 }
 
+caf::result<proto::Reply>
+file_desk_state::match_inputs(const proto::RetryLatestRequest& x) {
+  auto found = store->read([&](const table_view& view, uint64_t) {
+    auto id = parse_task_id(x.id());
+    return id ? spec_reader{}.read(view, id.value()) : std::nullopt;
+  });
+  if (!found)
+    return refusal(found.error());
+  return relay([x, run = found.value().value_or(proto::TaskSpec{}).flow()](
+                 auto& how) -> result<proto::Reply> {
+    proto::Reply out;
+    for (auto& definition : x.definitions()) {
+      auto& row = *out.mutable_flows()->add_flows()->mutable_definition();
+      row = definition;
+      keep_inputs_of_run(how, run, row);
+    }
+    return out;
+  });
+}
+
+caf::result<proto::Reply>
+file_desk_state::read_log(const proto::LogRequest& x) {
+  auto found = store->read([&](const table_view& view, uint64_t) {
+    auto id = parse_task_id(x.id());
+    return id ? find_stored_log(view, {id.value(), x.attempt()}) : std::nullopt;
+  });
+  if (!found || !found.value())
+    return refusal(ec::not_found, "the output is not in the store of files");
+  return relay([x, stored = *found.value()](auto& how) -> result<proto::Reply> {
+    auto part = COPPICE_TRY(read_stored_log(how, stored, x));
+    proto::Reply out;
+    out.mutable_log()->Swap(&part);
+    return out;
+  });
+}
+
 void file_desk_state::on_relayed(relay_done& x) {
   if (auto open = relays.extract(x.number))
     open.mapped().deliver(std::move(x.reply));
 }
 
 caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
-  auto format = store->read(
-    [](const table_view& view, uint64_t) { return get_format(view); });
-  if (!format)
-    return refusal(format.error());
-  // Files exist only once the cluster group has `files_format`, so this group
-  // will have it soon.
-  if (format.value() < files_format)
-    return refusal(ec::not_leader, "the store of files is being created");
+  if (x.attach_files().log_size() > 0)
+    if (auto known = expect_format(*store, safe_defaults_format); !known)
+      return refusal(known.error());
   if (*options.awaits_mark && !is_policy_query(x.store_files()))
     return refusal(ec::not_leader, "the store of files is being opened");
-  auto policy = options.policy_at(format.value());
+  auto policy = options.current_policy();
   if (x.store_files().has_part())
     return write_part(*x.mutable_store_files(), policy);
+  note_wanted_space(x.store_files());
   auto upload = x.store_files().upload();
   auto command = command_for_files(std::move(x), policy);
   if (!command)
@@ -243,12 +295,16 @@ void file_desk_state::ask_managers(
 void file_desk_state::propose(proto::Command x, const file_policy& policy,
                               reply_promise promise) {
   auto is_checkpoint = x.store_files().uploader().is_checkpoint();
+  auto is_for_wanted = x.store_files().uploader().product() == wanted.name();
   auto is_for_store = x.has_store_files() || x.has_sweep_files();
   // No deadline: the replicator is in this process, and the caller has one.
   self->request(replicator, caf::infinite, std::move(x))
     .then(
-      [this, policy, promise, is_checkpoint,
+      [this, policy, promise, is_checkpoint, is_for_wanted,
        is_for_store](const proto::Outcome& said) mutable {
+        if (is_for_wanted
+            && said.files().stored().free_bytes() >= wanted.bytes())
+          wanted_until = {};
         if (is_for_store)
           update_usage_warning();
         promise.deliver(
@@ -259,10 +315,20 @@ void file_desk_state::propose(proto::Command x, const file_policy& policy,
       });
 }
 
+void file_desk_state::note_wanted_space(const proto::StoreFilesRequest& x) {
+  auto now = self->clock().now();
+  if (x.wanted_bytes() > 0
+      && (now >= wanted_until || x.wanted_bytes() >= wanted.bytes())) {
+    wanted.set_name(x.uploader().product());
+    wanted.set_bytes(x.wanted_bytes());
+    wanted_until = now + wanted_space_life;
+  }
+}
+
 void file_desk_state::update_usage_warning() {
   auto text = store->read([this](const table_view& view, uint64_t) {
     return warn_of_full_store(get_files_head(view).own_bytes(),
-                              options.policy_at(get_format(view)));
+                              options.current_policy());
   });
   if (!text || (text.value().empty() && !has_warned))
     return;
@@ -271,9 +337,7 @@ void file_desk_state::update_usage_warning() {
 }
 
 caf::result<proto::Reply> file_desk_state::query(const proto::Request& x) {
-  uint32_t format = 0;
   auto read = store->read([&](const table_view& view, uint64_t) {
-    format = get_format(view);
     return reply_or_refusal(query_files(view, x));
   });
   if (!read)
@@ -285,19 +349,21 @@ caf::result<proto::Reply> file_desk_state::query(const proto::Request& x) {
     *found.mutable_current() = *options.policy.bucket;
   else if (x.read_files().ranges().empty())
     found.mutable_head()->set_max_own_bytes(
-      options.policy_at(format).max_own_bytes);
+      options.current_policy().max_own_bytes);
+  if (x.read_files().ranges().empty() && self->clock().now() < wanted_until)
+    *found.mutable_head()->mutable_wanted() = wanted;
   if (!needs_relay(x.read_files(), found))
     return std::move(read.value());
   return relay([x, rows = read.value(),
                 chunks = options.chunks](auto& how) -> result<proto::Reply> {
     auto out = rows;
-    auto done = relay_reads(how, x.read_files(), *out.mutable_read_files(),
+    COPPICE_TRY(relay_reads(how, x.read_files(), *out.mutable_read_files(),
                             [&](auto& row, auto offset, auto size) {
                               return chunks ? read_anywhere(how, *chunks, row,
                                                             offset, size)
                                             : std::string{};
-                            });
-    return done ? result<proto::Reply>{std::move(out)} : done.error();
+                            }));
+    return out;
   });
 }
 

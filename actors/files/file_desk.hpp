@@ -37,8 +37,8 @@ using file_desk_impl = api_actor::extend<caf::reacts_to<relay_done>>;
 
 /// The options `files.*` of a manager.
 struct file_options {
-  /// Returns the policy for tables with this format.
-  file_policy policy_at(uint32_t format) const;
+  /// Returns *policy* with the limits that the managers' disks allow now.
+  file_policy current_policy() const;
 
   /// The size limits in this policy apply only if *chunks* is null.
   file_policy policy;
@@ -83,6 +83,12 @@ struct file_desk_state {
   /// Checks that new inputs are stored, and fit the checkpoints of the task.
   caf::result<proto::Reply> check_change(const proto::ChangeRequest& x);
 
+  /// Gives the definitions the run's inputs wherever only their times differ.
+  caf::result<proto::Reply> match_inputs(const proto::RetryLatestRequest& x);
+
+  /// Reads stored output, for the TASK_TRACKER of this shard.
+  caf::result<proto::Reply> read_log(const proto::LogRequest& x);
+
   caf::result<proto::Reply> write_part(proto::StoreFilesRequest& x,
                                        const file_policy& policy);
 
@@ -98,6 +104,9 @@ struct file_desk_state {
 
   void propose(proto::Command x, const file_policy& policy,
                reply_promise promise);
+
+  /// Records that the uploader of *x* has found no space, if so.
+  void note_wanted_space(const proto::StoreFilesRequest& x);
 
   /// Sets or clears the warning in `coppice status` that the store is nearly
   /// full.
@@ -128,6 +137,10 @@ struct file_desk_state {
 
   /// Whether the warning about a full file store is being shown.
   bool has_warned = false;
+
+  /// See `FilesHead.wanted`; valid until it fits, or *wanted_until*.
+  proto::FilesHead::Product wanted;
+  caf::actor_clock::time_point wanted_until;
 
   /// Generates upload ids for senders that do not supply one.
   std::mt19937_64 upload_id_generator{std::random_device{}()};

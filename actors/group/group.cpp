@@ -158,7 +158,11 @@ void group_state::begin_to_lead() {
                                   replicator, api_actor{contacts.directory}));
     return;
   }
-  lead.tracker = self->spawn<caf::monitored>(task_tracker, options.follow,
+  auto follow = options.follow;
+  follow.cluster = api_actor{contacts.directory};
+  follow.files = lead.files;
+  follow.store_policy = [x = options.files] { return x.current_policy(); };
+  lead.tracker = self->spawn<caf::monitored>(task_tracker, std::move(follow),
                                              store, replicator);
   auto accept = options.accept;
   accept.cluster = api_actor{contacts.directory};

@@ -76,8 +76,8 @@ result<group_storage> open_group(const std::filesystem::path& folder,
 result<std::shared_ptr<tables>>
 reopen_tables(const std::filesystem::path& folder,
               const storage_options& options) {
-  auto found = check_group(folder, false, first_step(options));
-  return found ? open_checked(folder, found.value(), options) : found.error();
+  auto found = COPPICE_TRY(check_group(folder, false, first_step(options)));
+  return open_checked(folder, found, options);
 }
 
 } // namespace coppice

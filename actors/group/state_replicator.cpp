@@ -56,16 +56,13 @@ result<> state_replicator_state::init(state_replicator_options xs,
     [](const table_view& view, uint64_t) { return get_format(view); });
   if (!known && !store->damage())
     return known.as_failure();
-  take_format(known ? known.value() : first_tables_format);
-  auto started = replica::start(options.raft, *log_disk, store->position(),
-                                self->clock().now());
-  if (!started)
-    return started.error();
-  member.emplace(std::move(started.value()));
+  take_format(known ? known.value() : 0);
+  auto started = COPPICE_TRY(replica::start(
+    options.raft, *log_disk, store->position(), self->clock().now()));
+  member.emplace(std::move(started));
   if (auto why = store->damage())
     lose_tables(*why);
   share_members();
-  is_founder = !options.raft.voters.empty() && shard_count() == 0;
   started_at = self->clock().now();
   cutter.emplace(options.max_part_bytes);
   joiner.emplace(options.max_message_bytes);
@@ -257,8 +254,6 @@ void state_replicator_state::propose_waiting() {
 }
 
 void state_replicator_state::set_times(proto::Entry& x) const {
-  if (format == first_tables_format)
-    return x.set_wall_ms(wall_clock_ms());
   x.set_date_ms(wall_clock_ms());
   if (store->clock().runs())
     x.set_wall_ms(store->clock().at(self->clock().now()));
@@ -266,15 +261,15 @@ void state_replicator_state::set_times(proto::Entry& x) const {
 
 void state_replicator_state::look_after_clock() {
   auto now = self->clock().now();
-  if (format == first_tables_format)
-    return store->clock().set(wall_clock_ms(), now);
   store->clock().lead(member->ready_to_lead() ? member->term() : 0, now, [&] {
     proposed_at = now;
     auto read = store->read(
       [](const table_view& view, uint64_t) { return get_time(view).state_ms; });
     if (!read)
       fail(read.error());
-    return read ? read.value() : 0;
+    // The state time of a new cluster begins at the current date.
+    return std::max<int64_t>(read ? read.value() : 0,
+                             is_new() ? wall_clock_ms() : 0);
   });
   // State time that is not recorded is lost with this process.
   if (store->clock().runs() && now - proposed_at >= time_mark_interval)
@@ -414,8 +409,7 @@ void state_replicator_state::answer_barriers(uint64_t applied) {
 
 void state_replicator_state::tell_listener() {
   look_after_clock(); // A new leader's actors ask for the time.
-  auto is_ready = member->ready_to_lead()
-                  && ((told && told->ready) || !awaits_first_format());
+  auto is_ready = member->ready_to_lead() && format >= oldest_served_format;
   auto now = lead_change{member->term(), member->leader(), is_ready,
                          member->alone(), options.group};
   if (!listener)

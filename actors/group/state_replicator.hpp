@@ -216,19 +216,18 @@ struct state_replicator_state {
   /// known, as while a member of the cluster group is absent.
   uint32_t common_format() const;
 
-  /// Returns whether this member founded the group, whose tables still have the
-  /// initial format.
+  /// Returns whether this is the cluster group before its first raise and its
+  /// first shard.
   bool is_new() const;
 
   /// Returns whether a new cluster has waited long enough for absent founders.
   bool is_overdue() const;
 
-  /// Returns whether a new group is about to get a newer format. Until then it
-  /// serves nothing, because the initial format would drop facts such as the
-  /// owner of a task.
-  bool awaits_first_format() const;
+  /// Returns whether a new cluster still waits to learn its founders' formats.
+  bool awaits_founders() const;
 
-  /// Proposes a newer table format, if all members know it.
+  /// Proposes `oldest_served_format` at once, and a newer format if all members
+  /// know it.
   void review_format();
 
   /// Records whether an entry may change the roster.
@@ -435,8 +434,8 @@ struct state_replicator_state {
   /// Whether the disk refused the last turn.
   bool failing = false;
 
-  /// Format of the tables.
-  uint32_t format = first_tables_format;
+  /// Format of the tables; 0 if damage hides it.
+  uint32_t format = 0;
 
   /// Time of the last proposal.
   caf::actor_clock::time_point proposed_at;
@@ -445,10 +444,6 @@ struct state_replicator_state {
 
   /// Since when all members know a newer format than that of the tables.
   std::optional<caf::actor_clock::time_point> upgradable;
-
-  /// This member is a founder of the group. In the cluster group, this start is
-  /// also one of those that founded it.
-  bool is_founder = false;
 
   caf::actor_clock::time_point started_at;
 

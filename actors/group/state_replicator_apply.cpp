@@ -23,15 +23,11 @@ constexpr size_t apply_bytes = size_t{1} << 20;
 result<> state_replicator_state::apply_committed() {
   for (;;) {
     if (backlog.empty()) {
-      auto next = member->next_committed(apply_bytes);
-      if (!next)
-        return next.error();
-      backlog = std::move(next.value());
+      backlog = COPPICE_TRY(member->next_committed(apply_bytes));
       if (backlog.empty())
         return ok();
     }
-    if (auto done = apply(backlog); !done)
-      return done.error();
+    COPPICE_TRY(apply(backlog));
     member->applied(backlog.back().index);
     backlog.clear();
   }
@@ -59,8 +55,6 @@ result<> state_replicator_state::apply(const std::vector<committed_entry>& xs) {
       answer.deliver(caf::make_error(caf::sec::runtime_error));
     return done.error();
   }
-  // Entries in the first table format may still follow the entry that upgraded
-  // the format.
   store->clock().reached(state_ms, self->clock().now());
   tell_flows(out);
   for (auto& [answer, outcome] : out)
@@ -73,18 +67,18 @@ void state_replicator_state::tell_flows(const answers& xs) {
   run_news news;
   for (auto& [answer, outcome] : xs)
     for (auto& x : outcome.runs())
-      news.items.emplace_back(from_ref(x.run()), x.job());
-  if (flows && !news.items.empty())
+      if (x.pieces().empty())
+        news.items.emplace_back(from_ref(x.run()), x.job());
+      else
+        news.pieces.push_back(x);
+  if (flows && !(news.items.empty() && news.pieces.empty()))
     self->send(flows, std::move(news));
 }
 
 void state_replicator_state::take_format(uint32_t x) {
   format = x;
   roster_changed = true;
-  auto done = format >= wal_format ? log_disk->use_wal() : ok();
-  if (done && format >= checksums_format)
-    done = log_disk->use_checksums();
-  if (!done)
+  if (auto done = log_disk->follow_tables(format); !done)
     log::warn("{} keeps the older format of its log until its next start: {}",
               options.group, to_string(done.error()));
 }

@@ -25,9 +25,8 @@ uint32_t state_replicator_state::common_format() const {
                       is_cluster() ? options.newest_format() : options.format);
   // Only the cluster group waits for absent members: a manager that does not
   // know its format cannot connect again. A new cluster takes that risk rather
-  // than start in the initial format.
-  auto awaits_absent
-    = is_cluster() && !(is_new() && is_overdue() && shard_count() == 0);
+  // than start without the newest format.
+  auto awaits_absent = is_cluster() && !(is_new() && is_overdue());
   for (auto& x : members.value()) {
     if (auto to = peers.find(x.id); to != peers.end())
       out = std::min(out, to->second.format);
@@ -38,37 +37,41 @@ uint32_t state_replicator_state::common_format() const {
 }
 
 bool state_replicator_state::is_new() const {
-  return is_founder && format == first_tables_format;
+  return is_cluster() && format < oldest_served_format && shard_count() == 0;
 }
 
 bool state_replicator_state::is_overdue() const {
   return self->clock().now() >= started_at + first_format_patience;
 }
 
-bool state_replicator_state::awaits_first_format() const {
-  if (!is_new())
-    return false;
-  auto known = common_format();
-  return known == 0 ? !is_overdue() : known > format;
+bool state_replicator_state::awaits_founders() const {
+  return is_new() && !is_overdue() && common_format() == 0;
 }
 
 void state_replicator_state::review_format() {
   auto known = common_format();
-  if (known <= format)
-    return upgradable.reset();
   auto now = self->clock().now();
-  if (!upgradable)
+  if (known <= format)
+    upgradable.reset();
+  else if (!upgradable)
     upgradable = now;
-  // A new cluster has no older version to go back to, and shards follow. Its
-  // last founder may connect after the shards were made.
-  auto waits = is_cluster() && shard_count() > 0 && !is_new();
-  if (waits && now - *upgradable < options.upgrade_after)
+  // A new cluster has no release to go back to, and the other groups follow the
+  // cluster group.
+  auto waits = upgradable && is_cluster() && shard_count() > 0;
+  auto is_early = waits && now - *upgradable < options.upgrade_after;
+  // Every manager that may connect knows the oldest served format.
+  auto next = std::max(is_early ? 0 : known, oldest_served_format);
+  if (next <= format)
     return;
-  if (waits)
+  if (waits && next > oldest_served_format)
     log::info("all managers know format {}: the cluster uses it from now on, "
               "and refuses managers whose version of Coppice does not know it",
-              known);
-  static_cast<void>(member->propose_format(known)); // The next review retries.
+              next);
+  else if (is_cluster() && !is_new())
+    log::info("the data of the cluster is raised from format {} to {}", format,
+              next);
+  // After a refusal, the next review tries again.
+  stuck = member->propose_format(next).has_value() || stuck;
 }
 
 } // namespace coppice

@@ -307,7 +307,7 @@ result<> state_replicator_state::review_members() {
   if (now < reviewed + options.review || !member->ready_to_lead())
     return ok();
   // Shards start with the format that the cluster has when they are recorded.
-  if (awaits_first_format() && common_format() == 0)
+  if (awaits_founders())
     return ok();
   reviewed = now;
   share_members();
@@ -383,8 +383,6 @@ void state_replicator_state::record_shards() {
 }
 
 proto::Reply state_replicator_state::found_files() {
-  if (auto known = expect_format(*store, files_format); !known)
-    return refusal(known.error());
   auto members = member->members();
   if (!members)
     return refusal(members.error());

@@ -3,6 +3,7 @@
 
 #include "actors/group/state_replicator.hpp"
 #include "runtime/os/log.hpp"
+#include "storage/backup/omitted_values.hpp"
 
 #include <caf/event_based_actor.hpp>
 
@@ -62,8 +63,10 @@ void state_replicator_state::make_copy() {
 void state_replicator_state::start_copy() {
   auto copy_tables
     = [](caf::event_based_actor* copier, const std::shared_ptr<tables>& db,
-         const std::filesystem::path& dir, const state_replicator_impl& whom) {
-        auto made = tables_copy::make(*db, dir);
+         const std::filesystem::path& dir, bool is_backup,
+         const state_replicator_impl& whom) {
+        auto made = is_backup ? tables_copy::make(*db, dir, omit_private_values)
+                              : tables_copy::make(*db, dir);
         copied_tables result;
         if (made)
           result.copy = std::make_shared<tables_copy>(std::move(made.value()));
@@ -72,10 +75,12 @@ void state_replicator_state::start_copy() {
         copier->send(whom, std::move(result));
       };
   auto whom = caf::actor_cast<state_replicator_impl>(self);
+  auto is_backup = !copied_backups.empty();
   if (options.threads)
-    self->spawn<caf::detached>(copy_tables, store, options.dir, whom);
+    self->spawn<caf::detached>(copy_tables, store, options.dir, is_backup,
+                               whom);
   else
-    self->spawn(copy_tables, store, options.dir, whom);
+    self->spawn(copy_tables, store, options.dir, is_backup, whom);
 }
 
 void state_replicator_state::on_copied(const copied_tables& x) {

@@ -9,6 +9,7 @@
 #include "runtime/health/node_card.hpp"
 #include "runtime/health/node_message.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/release.hpp"
 #include "storage/rows/node_list_rows.hpp"
 
 #include <pthread.h>
@@ -124,6 +125,8 @@ information_centre_state::refuse(const proto::Registration& x) const {
                  "node " + x.node() + " speaks protocol "
                    + std::to_string(x.protocol()) + ", this manager speaks "
                    + std::to_string(protocol_version)};
+  if (!is_supported_release(decode_card(x.card()).version()))
+    return unsupported_node(x.node());
   worker_key start{x.node(), x.incarnation()};
   auto* row = list->table().find(x.node());
   if (admit(row, start) == admission::over)

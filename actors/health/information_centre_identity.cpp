@@ -8,7 +8,6 @@
 #include "runtime/os/log.hpp"
 #include "runtime/text/utf8.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <random>
 
@@ -26,12 +25,10 @@ constexpr size_t max_strangers = 10;
 uint64_t information_centre_state::cluster_id() {
   if (identity.id != 0)
     return identity.id;
-  auto format = store->read([&](const table_view& view, uint64_t) {
+  auto read = store->read([&](const table_view& view, uint64_t) {
     identity = get_cluster_identity(view);
-    return get_format(view);
   });
-  if (identity.id != 0 || !format || format.value() < lasting_changes_format
-      || std::exchange(is_drawing_id, true))
+  if (identity.id != 0 || !read || std::exchange(is_drawing_id, true))
     return identity.id;
   std::random_device source;
   proto::Command command;

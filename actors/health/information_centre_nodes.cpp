@@ -42,15 +42,7 @@ information_centre_state::ask_node(const std::string& node,
   self
     ->request(caf::actor_cast<api_actor>(known->second.handle), node_timeout, x)
     .then(
-      [promise, node](proto::Reply& reply) mutable {
-        // Nodes of earlier versions answer everything with something else.
-        if (!reply.has_tree() && !reply.has_part() && !reply.has_stop()
-            && !reply.has_service_log() && !reply.has_list() && !reply.has_get()
-            && !reply.has_log() && !reply.has_attach()
-            && !reply.has_environments() && !reply.has_error())
-          reply = refusal(ec::protocol_violation,
-                          "node " + in_quotes(node)
-                            + " does not know this request");
+      [promise](proto::Reply& reply) mutable {
         promise.deliver(std::move(reply));
       },
       [promise, node](const caf::error&) mutable {

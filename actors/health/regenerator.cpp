@@ -4,7 +4,6 @@
 #include "actors/health/regenerator.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/health/regeneration/regeneration_targets.hpp"
@@ -179,9 +178,7 @@ void regenerator_state::begin_unasked(const scene& known) {
         && x.state == node_state::healthy)
       vitals.push_back(&y->second);
   regeneration_scene all{known.all, known.nodes, known.managers, vitals};
-  if (!expect_format(*store, checksums_format))
-    permit.refuse_all(all);
-  else if (auto row = permit.review(all, options.policy, state_now()))
+  if (auto row = permit.review(all, options.policy, state_now()))
     return begin(std::move(*row), known, [](const proto::Outcome&) {});
   if (!options.by_itself)
     return;
@@ -302,10 +299,10 @@ void regenerator_state::waiting_ask::finish() {
 
 void regenerator_state::begin(proto::RegenerationRow row, const scene& now,
                               std::function<void(const proto::Outcome&)> f) {
-  if (!is_of_service(row))
+  if (!is_of_service(row)) {
     row.set_drain_deadline_ms(state_now() + options.drain.count());
-  if (!is_of_service(row) && expect_format(*store, lasting_changes_format))
     add_handed_services(row, now.services);
+  }
   log::info("{} starts to regenerate {}: {}", name, describe_target(row),
             row.reason().empty() ? describe(row.cause()) : row.reason());
   proto::RegenerationCommand x;

@@ -11,9 +11,9 @@
 #include "runtime/os/log.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <iterator>
 #include <utility>
 
@@ -406,7 +406,7 @@ state_monitor_state::on_request(const proto::Request& x) {
   for (auto& row : cache->rows())
     describe(row, shift_ms, *out.add_nodes());
   auto age = describe_age();
-  age.front() = static_cast<char>(std::toupper(age.front()));
+  age.front() = to_upper(age.front());
   out.add_notes(age + ".");
   return reply;
 }

@@ -14,7 +14,7 @@
 #include "runtime/health/known_cluster.hpp"
 #include "runtime/health/node_cache.hpp"
 #include "runtime/health/node_troubles.hpp"
-#include "runtime/task/search_pauses.hpp"
+#include "runtime/worker/search_pauses.hpp"
 #include "storage/local/cluster_view.hpp"
 
 #include <caf/actor_clock.hpp>

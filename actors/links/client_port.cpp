@@ -115,7 +115,7 @@ struct client_port_state {
           if (reply.has_stop())
             reply.mutable_stop()->set_is_forwarded(reply.stop().node()
                                                    != contacts.node);
-          censor_reply(client, reply);
+          censor_reply(client.role(), reply);
           answer(number, std::move(reply));
         },
         [this](const caf::error&) { self->quit(); });

@@ -19,10 +19,9 @@ constexpr std::chrono::seconds join_timeout{5};
 result<std::string> request_grant(const host_port& manager,
                                   const proto::Invitation& invitation,
                                   const proto::JoinRequest& request) {
-  auto dialled = net::tcp_dial(manager.host, manager.port, join_timeout);
-  if (!dialled)
-    return dialled.error();
-  unique_fd fd{dialled.value()};
+  auto dialled
+    = COPPICE_TRY(net::tcp_dial(manager.host, manager.port, join_timeout));
+  unique_fd fd{dialled};
   return tls::join(fd.get(), invitation, request,
                    tls::deadline::clock::now() + join_timeout);
 }

@@ -4,6 +4,7 @@
 #include "actors/links/guarded_scribe.hpp"
 
 #include "runtime/link/bulk_messages.hpp"
+#include "tls/handshake_errors.hpp"
 
 #include <algorithm>
 #include <atomic>
@@ -52,11 +53,11 @@ link_policy::rw_state link_policy::write_some(size_t& count, native_socket fd,
 guarded_scribe::guarded_scribe(caf::io::network::default_multiplexer& mx,
                                tls::link line,
                                std::optional<frame_guard::side> side,
-                               std::function<void()> on_tls_wanted)
+                               std::function<void(std::string)> on_refusal)
   : caf::io::scribe(next_handle()),
     stream_(mx, line.socket.release(), std::move(line.io)),
     link_(side),
-    on_tls_wanted_(std::move(on_tls_wanted)) {
+    on_refusal_(std::move(on_refusal)) {
   // nop
 }
 
@@ -115,9 +116,9 @@ void guarded_scribe::remove_from_loop() {
 bool guarded_scribe::consume(caf::execution_unit* ctx, const void* data,
                              size_t size) {
   auto* bytes = static_cast<const char*>(data);
-  if (auto tell = std::exchange(on_tls_wanted_, nullptr);
+  if (auto tell = std::exchange(on_refusal_, nullptr);
       tell && *bytes == tls::alert_byte)
-    tell();
+    tell(tls::explain_refusal({bytes, size}));
   if (!link_ || detached())
     return scribe::consume(ctx, data, size);
   auto frame = link_->receive({bytes, size}, stream_.wr_buf(), link_time());

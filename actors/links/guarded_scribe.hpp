@@ -59,10 +59,10 @@ private:
 class guarded_scribe : public caf::io::scribe {
 public:
   /// @param side Absent if it does not speak BASP.
-  /// @param on_tls_wanted Called if the other end asks for TLS; may be null.
+  /// @param on_refusal Gets the reason if the other end refuses; may be null.
   guarded_scribe(caf::io::network::default_multiplexer& mx, tls::link line,
                  std::optional<frame_guard::side> side,
-                 std::function<void()> on_tls_wanted = nullptr);
+                 std::function<void(std::string)> on_refusal = nullptr);
 
   void configure_read(caf::io::receive_policy::config x) override;
 
@@ -98,7 +98,7 @@ private:
   /// Where the frame begins that CAF is writing.
   std::optional<size_t> frame_at_;
   /// Null after the first input.
-  std::function<void()> on_tls_wanted_;
+  std::function<void(std::string)> on_refusal_;
   bool launched_ = false;
 };
 

@@ -6,6 +6,7 @@
 #include "actors/links/guarded_scribe.hpp"
 #include "actors/links/tcp_dial.hpp"
 #include "actors/messages.hpp"
+#include "runtime/os/peer_account.hpp"
 #include "tls/dial.hpp"
 
 #include <caf/actor_cast.hpp>
@@ -13,9 +14,7 @@
 #include <caf/io/middleman.hpp>
 #include <caf/io/middleman_actor_impl.hpp>
 #include <caf/io/network/default_multiplexer.hpp>
-#include <caf/io/network/doorman_impl.hpp>
 #include <caf/make_counted.hpp>
-#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 
 #include <algorithm>
@@ -61,21 +60,6 @@ tls::link plain_link(int fd) {
   return {unique_fd{fd}, tls::session{fd}};
 }
 
-/// A port whose connections are guarded.
-class guarded_doorman : public caf::io::network::doorman_impl {
-public:
-  using doorman_impl::doorman_impl;
-
-  bool new_connection() override {
-    auto& mx = acceptor_.backend();
-    auto connection = caf::make_counted<guarded_scribe>(
-      mx, plain_link(acceptor_.accepted_socket()), frame_guard::side::accepted);
-    auto hdl = connection->hdl();
-    parent()->add_scribe(std::move(connection));
-    return doorman::new_connection(&mx, hdl);
-  }
-};
-
 class middleman : public caf::io::middleman_actor_impl {
 public:
   middleman(caf::actor_config& cfg, caf::actor broker,
@@ -106,41 +90,33 @@ protected:
       return caf::make_error(caf::sec::cannot_connect_to_node,
                              line.error().message);
     }
-    return caf::io::scribe_ptr{caf::make_counted<guarded_scribe>(
-      multiplexer(), std::move(line.value()), frame_guard::side::dialled,
-      [complain] {
-        complain("it accepts only TLS, and there is no credential here; ask "
-                 "for an invitation ('coppice tls invite')");
-      })};
-  }
-
-  caf::expected<caf::io::doorman_ptr> open(uint16_t port, const char* address,
-                                           bool reuse) override {
-    auto fd = caf::io::network::new_tcp_acceptor_impl(port, address, reuse);
-    if (!fd)
-      return std::move(fd.error());
-    return caf::io::doorman_ptr{
-      caf::make_counted<guarded_doorman>(multiplexer(), *fd)};
+    return caf::io::scribe_ptr{
+      caf::make_counted<guarded_scribe>(multiplexer(), std::move(line.value()),
+                                        frame_guard::side::dialled, complain)};
   }
 
 private:
   /// @returns The errors of `tls::session::failure`.
   result<tls::link> dial(const std::string& host, uint16_t port,
                          bool with_tls) const {
-    auto fd = tcp_dial(host, port, deadline_);
-    if (!fd)
-      return fd.error();
-    auto line = plain_link(fd.value());
-    if (!with_tls)
-      return line;
+    auto fd = COPPICE_TRY(tcp_dial(host, port, deadline_));
+    auto line = plain_link(fd);
+    if (!with_tls) {
+      auto okay = security_.is_insecure ? ok() : check_dialled_account(fd);
+      if (okay)
+        return line;
+      auto why = okay.error();
+      if (why.code == ec::protocol_violation)
+        why.message
+          += "; nodes of different accounts need TLS or node.insecure";
+      return why;
+    }
     auto& keys = *security_.keys;
-    line.io = {keys.get()->for_cluster, fd.value(), tls::node_protocol};
+    line.io = {keys.get()->for_cluster, fd, tls::node_protocol};
     auto end
       = tls::deadline::clock::now() + std::max(deadline_, least_handshake);
-    if (auto greeted = tls::greet(line.io, end); !greeted)
-      return greeted.error();
-    if (auto admitted = keys.admit(line.io, tls::node_protocol); !admitted)
-      return admitted.error();
+    COPPICE_TRY(tls::greet(line.io, end));
+    COPPICE_TRY(keys.admit(line.io, tls::node_protocol));
     line.io.read_ahead();
     return line;
   }
@@ -171,23 +147,6 @@ caf::io::middleman_actor spawn_middleman(caf::actor_system& sys,
   auto hdl = sys.spawn<middleman, caf::detached + caf::hidden>(
     broker, deadline, std::move(security));
   return caf::actor_cast<caf::io::middleman_actor>(hdl);
-}
-
-caf::expected<uint16_t> publish(caf::actor_system& sys,
-                                caf::strong_actor_ptr whom,
-                                std::set<std::string> interface,
-                                const std::string& host, uint16_t port) {
-  // It only opens the port, so it needs no time for dialling.
-  auto opener = spawn_middleman(sys, std::chrono::milliseconds{0});
-  caf::expected<uint16_t> result = caf::error{};
-  caf::scoped_actor self{sys};
-  self
-    ->request(opener, caf::infinite, caf::publish_atom::value, port,
-              std::move(whom), std::move(interface), host, true)
-    .receive([&](uint16_t x) { result = x; },
-             [&](caf::error& err) { result = std::move(err); });
-  self->send_exit(opener, caf::exit_reason::kill);
-  return result;
 }
 
 void adopt(caf::actor_system& sys, tls::link line, uint16_t port,

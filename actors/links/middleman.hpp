@@ -33,9 +33,11 @@ void configure(caf::actor_system_config& cfg, liveness x);
 struct dial_security {
   /// Null for none.
   tls::keyring_ptr keys{};
-  /// Told of mistakes with TLS, on any thread; may be null.
+  /// Told of refusals by either end, on any thread; may be null.
   std::function<void(const std::string& address, const std::string& why)>
     complain{};
+  /// Whether a node without TLS may belong to any account of this machine.
+  bool is_insecure = false;
 };
 
 /// Starts a middleman that gives up dialling after *deadline*. Its connections
@@ -51,16 +53,8 @@ caf::io::middleman_actor spawn_middleman(caf::actor_system& sys,
                                          std::chrono::milliseconds deadline,
                                          dial_security security = {});
 
-/// Publishes *whom* at a port, like `caf::io::middleman::publish`, but with
-/// connections like those of `spawn_middleman`.
-/// @returns The port: *port*, or a free one if that is 0.
-caf::expected<uint16_t> publish(caf::actor_system& sys,
-                                caf::strong_actor_ptr whom,
-                                std::set<std::string> interface,
-                                const std::string& host, uint16_t port);
-
-/// Hands a connection that another listener has accepted to CAF, as if it had
-/// come to a port of `publish`. Any thread.
+/// Hands an accepted connection to CAF, as if *whom* were published at *port*.
+/// It is guarded like those of `spawn_middleman`. Any thread.
 void adopt(caf::actor_system& sys, tls::link line, uint16_t port,
            const caf::strong_actor_ptr& whom,
            const std::set<std::string>& interface);

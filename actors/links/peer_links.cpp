@@ -9,11 +9,12 @@
 #include "config/node/values.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/release.hpp"
 #include "storage/consensus/founding.hpp"
 #include "storage/consensus/lost_data.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/consensus/replaced_manager.hpp"
-#include "storage/tables/tables.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -32,11 +33,6 @@ constexpr auto answer_slack = std::chrono::milliseconds{500};
 
 /// How long a manager may take to introduce itself.
 constexpr auto peer_hello_timeout = std::chrono::seconds{5};
-
-/// Returns the newest table format that a manager knows.
-uint32_t format_of(const proto::ManagerHello& x) {
-  return std::max(x.format(), first_tables_format);
-}
 
 } // namespace
 
@@ -84,7 +80,7 @@ peer_links_state::on_hello(const proto::ManagerHello& x,
                            const peer_actors& theirs) {
   auto answer = introduction();
   std::optional<error> wrong
-    = error{ec::protocol_violation, "its request has no sender"};
+    = error{ec::protocol_violation, "a manager's hello has no sender"};
   if (from)
     wrong = learn(x, caf::actor_cast<directory_actor>(from), theirs);
   if (wrong) {
@@ -252,9 +248,9 @@ void peer_links_state::link_replicas(const proto::ManagerHello& x,
     auto own = replicas.find(x.groups(i));
     auto place = static_cast<size_t>(i);
     if (own != replicas.end() && place < theirs.size())
-      self->send(own->second.replicator,
-                 peer_link_state{x.member(), theirs[place], format_of(x),
-                                 !x.is_unfit()});
+      self->send(
+        own->second.replicator,
+        peer_link_state{x.member(), theirs[place], x.format(), !x.is_unfit()});
   }
 }
 
@@ -330,12 +326,14 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
                  "manager " + x.node() + " speaks protocol "
                    + std::to_string(x.protocol()) + ", this one speaks "
                    + std::to_string(protocol_version)};
-  if (format_of(x) < format)
+  if (x.format() < oldest_served_format)
+    return unsupported_node(x.node());
+  if (x.format() < format)
     return error{ec::protocol_violation,
                  "manager " + x.node()
                    + " runs a version of Coppice that is too old for this "
                      "cluster: it knows format "
-                   + std::to_string(format_of(x)) + ", and the cluster has "
+                   + std::to_string(x.format()) + ", and the cluster has "
                    + std::to_string(format)
                    + ": install the version of the other managers"};
   if (x.member() == options.member || x.member() == 0)
@@ -355,8 +353,7 @@ std::optional<error> peer_links_state::learn(const proto::ManagerHello& x,
                      "restored from a backup without the other: stop the wrong "
                      "one, and remove its data folder"};
   }
-  if (auto okay = check_succession(x, introduction(), hellos()); !okay)
-    return okay.error();
+  COPPICE_TRY(check_succession(x, introduction(), hellos()));
   has_met_peer = true;
   if (!to.directory)
     log::info("{} is connected to manager {}", name, x.node());
@@ -465,7 +462,8 @@ void peer_links_state::log_refusal(const std::string& prefix,
                                    const error& why) {
   if (why.code == ec::not_leader)
     return;
-  if (why.code != ec::fenced && why.code != ec::overloaded)
+  if (why.code != ec::fenced && why.code != ec::overloaded
+      && why.code != ec::protocol_violation)
     log::warn("{} {}: {}", name, prefix, why.message);
   else if (logged_refusals.insert(why.message).second)
     log::warn("{}", why.message);

@@ -176,8 +176,8 @@ struct peer_links_state {
   void refused(const std::string& name, const directory_actor& from,
                const error& why);
 
-  /// Logs a refusal, after *prefix*. One that is about the succession of a
-  /// manager is logged once.
+  /// Logs a refusal, after *prefix*. One that is about the succession or the
+  /// version of a manager is logged once.
   void log_refusal(const std::string& prefix, const error& why);
 
   void introduce(const std::string& name, const directory_actor& to);
@@ -224,7 +224,7 @@ struct peer_links_state {
   uint64_t managers_index = 0;
 
   /// Table format of the cluster group; managers must know it to connect.
-  uint32_t format = 1;
+  uint32_t format = 0;
 
   std::map<std::string, std::vector<uint64_t>> members; ///< By group.
 

@@ -6,9 +6,11 @@
 #include "actors/replies.hpp"
 #include "config/node/saved_managers.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/access/revocations.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "tls/fleet_invitation.hpp"
+#include "tls/saved_revocations.hpp"
 
 #include <memory>
 #include <utility>
@@ -47,6 +49,10 @@ result<> renew_manager_credential(const trust_keeper_options& x) {
 }
 
 proto::Reply trust_keeper_state::on_request(const proto::Request& x) {
+  if (x.has_check_in()) {
+    static_cast<void>(remember(x.check_in().remembered()));
+    return {};
+  }
   auto keys = options.keys->get();
   auto made = x.invite().holder().kind() == proto::Identity::FLEET
                 ? invite_fleet(x.invite())
@@ -81,21 +87,35 @@ trust_keeper_state::invite_fleet(proto::InviteRequest x) {
 
 void trust_keeper_state::on_tick() {
   self->delayed_send(self, options.interval, atom::tick::value);
-  report(options.keys->reload());
+  if (options.keys)
+    report(options.keys->reload());
   maintain_credential();
   check_in();
 }
 
 void trust_keeper_state::on_trust(const proto::TrustRow& x) {
-  auto saved = options.keys->revoke(x);
-  report(saved);
-  if (saved)
+  if (auto saved = remember(x)) {
     known = x.version();
+    unconfirmed = missing_revocations(x, saved.value());
+  }
   succession = x.succession();
   maintain_credential();
 }
 
+result<proto::TrustRow>
+trust_keeper_state::remember(const proto::TrustRow& x) const {
+  if (options.keys)
+    report(options.keys->revoke(x));
+  auto saved = tls::save_revocations(options.dir, x, wall_clock_ms());
+  if (!saved)
+    tls::complain("cannot save revocations, so a restore may undo them: "
+                  + saved.error().message);
+  return saved;
+}
+
 void trust_keeper_state::maintain_credential() {
+  if (!options.keys)
+    return;
   auto& keys = *options.keys;
   auto own = keys.get()->own;
   auto now = wall_clock_ms();
@@ -147,18 +167,24 @@ void trust_keeper_state::check_in() {
     return;
   proto::Request request;
   auto& x = *request.mutable_check_in();
-  *x.mutable_credential() = tls::row_of(options.keys->get()->own.own);
+  if (options.keys)
+    *x.mutable_credential() = tls::row_of(options.keys->get()->own.own);
   x.set_known(known);
+  auto repeats = unconfirmed.ByteSizeLong() > 0;
+  *x.mutable_remembered() = unconfirmed;
   auto clients = std::exchange(unreported, {});
   for (auto& [client, credential] : clients)
     *x.add_clients() = credential;
-  auto done = [this, clients](const proto::Reply& reply) {
+  auto done = [this, clients, repeats](const proto::Reply& reply) {
     is_checking_in = false;
     // Only an empty reply confirms that the client credentials were recorded.
     if (!reply.has_check_in() || reply.check_in().has_trust())
       unreported.insert(clients.begin(), clients.end());
     if (reply.check_in().has_trust())
       on_trust(reply.check_in().trust());
+    // What the cluster still does not have, has expired by the leader's clock.
+    if (repeats && reply.check_in().has_trust())
+      unconfirmed.Clear();
     if (auto managers = list_of_managers(reply.check_in().managers());
         !managers.empty() && !options.managers_file.empty())
       if (auto saved = save_managers(options.managers_file, managers); !saved)
@@ -183,6 +209,8 @@ trust_keeper(observed_pointer<trust_keeper_actor, trust_keeper_state> self,
     [self](const proto::Request& x) { return self->state.on_request(x); },
     [self](trust_keeper_contacts& x) {
       self->state.contacts = std::move(x);
+      if (auto saved = self->state.remember({}))
+        self->state.unconfirmed = std::move(saved.value());
       self->state.on_tick();
     },
     [self](const client_seen& x) {

@@ -34,12 +34,14 @@ struct client_seen {
 
 /// TRUST_KEEPER keeps the keyring of its node up to date: it fetches
 /// revocations, renews the credential, and follows a new CA. It also answers
-/// requests for invitations. Needs a thread of its own.
+/// requests for invitations. Without TLS, it only saves revocations and repeats
+/// them after a restore. Needs a thread of its own.
 using trust_keeper_actor
   = api_actor::extend<caf::reacts_to<trust_keeper_contacts>,
                       caf::reacts_to<client_seen>, caf::reacts_to<atom::tick>>;
 
 struct trust_keeper_options {
+  /// Null without TLS.
   tls::keyring_ptr keys;
   tls::host_list hosts;
   std::chrono::milliseconds validity{0};
@@ -49,6 +51,8 @@ struct trust_keeper_options {
   std::function<result<tls::credential>()> join_again{};
   /// Where to save the cluster's managers; empty for nowhere.
   std::filesystem::path managers_file{};
+  /// `tls.dir`.
+  std::filesystem::path dir{};
 };
 
 /// Returns the invitations of the node that has *keys*.
@@ -72,6 +76,10 @@ struct trust_keeper_state {
   /// Applies the cluster's latest revocations and CA rotation.
   void on_trust(const proto::TrustRow& x);
 
+  /// Enforces and saves the revocations in *x*.
+  /// @returns All revocations that this node has saved.
+  result<proto::TrustRow> remember(const proto::TrustRow& x) const;
+
   /// Renews the credential if that is due, and performs the next step of a CA
   /// rotation.
   void maintain_credential();
@@ -92,6 +100,8 @@ struct trust_keeper_state {
   trust_keeper_contacts contacts;
   /// Version of the last `TrustRow` that this node has saved.
   int64_t known = 0;
+  /// Saved revocations that the cluster may not have.
+  proto::TrustRow unconfirmed;
   /// The cluster's latest CA rotation.
   proto::Succession succession;
   /// Credentials of clients that the cluster has not recorded yet, by name.

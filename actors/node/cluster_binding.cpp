@@ -3,11 +3,11 @@
 
 #include "actors/node/cluster_binding.hpp"
 
-#include "actors/worker/unsaved_work.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/text/utf8.hpp"
+#include "worker/folders/unsaved_work.hpp"
 
 #include <fmt/format.h>
 
@@ -49,9 +49,7 @@ result<> set_work_aside(const std::set<fs::path>& roots, uint64_t old_id,
           && x != former_folder(root, old_id)
           && x != former_folder(root, new_id))
         remove_folder(x);
-    if (auto moved = move_shard_folders(root, former_folder(root, old_id));
-        !moved)
-      return moved;
+    COPPICE_TRY(move_shard_folders(root, former_folder(root, old_id)));
   }
   return ok();
 }

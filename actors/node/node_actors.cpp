@@ -24,8 +24,6 @@
 #include "actors/services/service_logs.hpp"
 #include "actors/triggers/trigger_host.hpp"
 #include "actors/worker/environments/environment_list.hpp"
-#include "actors/worker/kinds/checksum.hpp"
-#include "actors/worker/kinds/reporter_file.hpp"
 #include "actors/worker/worker.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/disk_problems.hpp"
@@ -38,6 +36,8 @@
 #include "runtime/stable_hash.hpp"
 #include "runtime/supervise/restart_backoff.hpp"
 #include "storage/consensus/replica_boot.hpp"
+#include "worker/commands/reporter_file.hpp"
+#include "worker/kinds/checksum.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/scoped_actor.hpp>

@@ -3,9 +3,9 @@
 
 #include "actors/node/node_commands.hpp"
 
-#include "actors/worker/environments/build_tools.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "worker/environments/build_tools.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/send.hpp>
@@ -18,12 +18,12 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
                               const std::string& cluster,
                               exec_host_options options,
                               std::shared_ptr<local_services> services) {
-  auto listed = list_kept_commands(socket);
-  if (!listed)
-    return listed.error();
+  auto listed = COPPICE_TRY(list_kept_commands(socket));
   launcher = sys.spawn<caf::detached>(launcher_link, socket);
   room = options.room;
   is_loopback_ = options.commands.address.is_loopback;
+  store_ = options.cluster;
+  files_ = options.files;
   options.active = active;
   environments = options.environments;
   options.launcher = launcher;
@@ -34,7 +34,7 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
                        attach_host_options{launcher, std::move(services)});
   options.sessions = sessions;
   host = sys.spawn<caf::detached>(exec_host, std::move(options));
-  for (auto& item : listed.value().items()) {
+  for (auto& item : listed.items()) {
     kept_attempt x{item.id(), {}, item.stop()};
     if (!x.note.ParseFromString(item.note()))
       x.note.Clear();
@@ -60,6 +60,8 @@ result<> node_commands::start(caf::actor_system& sys, int socket,
 void node_commands::equip(executor_options& x, bool is_own) const {
   x.pool = is_own ? own_pool_ : pool;
   x.has_store = !is_own;
+  x.store = is_own ? api_actor{} : store_;
+  x.files = files_;
   x.room = room;
   x.active = active;
   x.environments = environments;

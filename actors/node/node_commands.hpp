@@ -5,8 +5,8 @@
 
 #include "actors/services/instance.hpp"
 #include "actors/worker/executor_options.hpp"
-#include "actors/worker/handover.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
+#include "worker/commands/handover.hpp"
 
 #include <atomic>
 #include <memory>
@@ -85,6 +85,10 @@ public:
   std::shared_ptr<handover> successor = std::make_shared<handover>();
 
 private:
+  /// See `executor_options`.
+  api_actor store_;
+  file_access files_;
+
   /// See `rank_address`.
   bool is_loopback_ = false;
 

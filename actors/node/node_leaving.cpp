@@ -3,11 +3,11 @@
 
 #include "actors/node/node_leaving.hpp"
 
-#include "actors/worker/unsaved_work.hpp"
 #include "runtime/health/leave_watch.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/service/local_services.hpp"
+#include "worker/folders/unsaved_work.hpp"
 
 #include <utility>
 

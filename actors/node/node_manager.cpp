@@ -24,26 +24,21 @@ std::optional<error> manager_start::damage() const {
 result<manager_start> prepare_manager(const node_config& config,
                                       uint64_t incarnation, bool checks_all) {
   auto& dir = config.data.dir;
-  if (auto done = set_replicas_aside(dir, incarnation); !done)
-    return done.error();
+  COPPICE_TRY(set_replicas_aside(dir, incarnation));
   forget_lost_member(dir);
-  auto member = member_number(dir, manager_tag(config.node.id));
-  if (!member)
-    return member.error();
+  auto member = COPPICE_TRY(member_number(dir, manager_tag(config.node.id)));
   manager_options options;
-  options.member = member.value();
+  options.member = member;
   options.dir = dir;
   options.storage = {config.storage.map_size_bytes, checks_all};
-  options.groups = group_options_of(config, member.value(), incarnation);
-  auto opened = open_groups(dir, options.storage);
-  if (!opened)
-    return opened.error();
+  options.groups = group_options_of(config, member, incarnation);
+  auto opened = COPPICE_TRY(open_groups(dir, options.storage));
   try {
     options.checks = std::make_shared<scrubber>();
   } catch (const std::system_error& why) {
     return error{ec::system_failure, why.what()};
   }
-  return manager_start{std::move(options), std::move(opened.value())};
+  return manager_start{std::move(options), std::move(opened)};
 }
 
 } // namespace coppice

@@ -6,6 +6,7 @@
 #include "actors/links/client_port.hpp"
 #include "actors/links/enrolment.hpp"
 #include "runtime/access/identity.hpp"
+#include "runtime/fill/shell_value.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "tls/fleet_invitation.hpp"
@@ -19,8 +20,31 @@
 #include <cerrno>
 #include <cstring>
 #include <utility>
+#include <vector>
 
 namespace coppice {
+
+namespace {
+
+/// Returns the commands that turn on TLS and invite a person, up to the name.
+/// Empty unless the node is a whole cluster: they would cut off other nodes.
+std::string advice_for_strangers(const node_config& x, uint16_t port) {
+  if (!x.node.roles.manager || !x.node.roles.worker
+      || x.cluster.managers.size() > 1)
+    return {};
+  const host_port address{x.node.listen.host, port};
+  auto connect = address == node_config{}.node.listen
+                   ? ""
+                   : " --connect " + to_string(address);
+  auto folder = with_backslashes(x.tls_folder().string(), "\"$`\\");
+  return "to let you in, an admin runs as one of them: coppice tls create "
+         "--node "
+         + x.node.id + " --dir \"" + folder + "\" && coppice regenerate "
+         + x.node.id + " --wait" + connect + " && coppice invite" + connect
+         + " operator ";
+}
+
+} // namespace
 
 node_port::node_port(caf::actor_system& sys, const node_config& config,
                      const node_start& start)
@@ -29,19 +53,21 @@ node_port::node_port(caf::actor_system& sys, const node_config& config,
     keys_(start.security.keys),
     stop_(start.stop),
     network_(start.network) {
-  if (auto& user = start.security.commands.user)
-    options_.task_user = user->ids.uid();
+  options_.version = COPPICE_VERSION;
+  options_.has_task_users = start.security.commands.user.has_value();
 }
 
 api_actor node_port::start_keeper() {
-  if (!keys_)
+  auto& roles = config_.node.roles;
+  if (!keys_ && (network_ || !(roles.manager || roles.gateway)))
     return {};
   trust_keeper_options options{keys_, hosts_of(config_), config_.tls.validity};
+  options.dir = config_.tls_folder();
   // Managers check in more often: there are few of them, and all other nodes
   // reach the cluster through them.
-  if (config_.node.roles.manager)
+  if (roles.manager)
     options.interval = std::chrono::milliseconds{500};
-  if (config_.cluster.has_saved_managers)
+  if (keys_ && config_.cluster.has_saved_managers)
     options.managers_file = config_.managers_file();
   if (!config_.fleet().empty())
     options.join_again = [this] {
@@ -50,7 +76,8 @@ api_actor node_port::start_keeper() {
         give_up(own.error().message);
       return own;
     };
-  trust_keeper_state::report(renew_manager_credential(options));
+  if (keys_)
+    trust_keeper_state::report(renew_manager_credential(options));
   keeper_ = sys_.spawn<caf::detached>(trust_keeper, std::move(options));
   return caf::actor_cast<api_actor>(keeper_);
 }
@@ -63,14 +90,6 @@ result<uint16_t> node_port::listen(const directory_impl& published) {
                      sys_.message_types(published));
     return port_number_ = port;
   }
-  if (!keys_) {
-    auto number
-      = net::publish(sys_, caf::actor_cast<caf::strong_actor_ptr>(published),
-                     sys_.message_types(published), host, port);
-    if (!number)
-      return error{ec::system_failure, sys_.render(number.error())};
-    return port_number_ = *number;
-  }
   auto fd = caf::io::network::new_tcp_acceptor_impl(port, host.c_str(), true);
   if (!fd)
     return error{ec::system_failure, sys_.render(fd.error())};
@@ -78,20 +97,24 @@ result<uint16_t> node_port::listen(const directory_impl& published) {
   auto number = caf::io::network::local_port_of_fd(*fd);
   if (!number || ::fcntl(*fd, F_SETFL, O_NONBLOCK) != 0)
     return error{ec::system_failure, std::strerror(errno)};
-  for (auto& name : {address_for_commands(), tls::socket_beside(*fd)}) {
-    auto local = tls::listen_locally(name);
-    if (!local)
-      return local.error();
-    options_.local.push_back(std::move(local.value()));
-  }
+  std::vector<std::string> names;
+  if (keys_ || options_.has_task_users)
+    names.push_back(address_for_commands());
+  if (keys_)
+    names.push_back(tls::socket_beside(*fd));
+  for (auto& name : names)
+    options_.local.push_back(COPPICE_TRY(tls::listen_locally(name)));
   return port_number_ = *number;
 }
 
 result<> node_port::serve(const trust_keeper_contacts& place) {
-  if (!keys_)
+  if (keeper_)
+    caf::anon_send(keeper_, place);
+  if (network_)
     return ok();
-  caf::anon_send(keeper_, place);
   options_.keys = keys_;
+  options_.is_insecure = config_.node.insecure;
+  options_.advice = advice_for_strangers(config_, port_number_);
   options_.on_node = [this](tls::link x) {
     net::adopt(sys_, std::move(x), port_number_,
                caf::actor_cast<caf::strong_actor_ptr>(directory_),
@@ -109,10 +132,7 @@ result<> node_port::serve(const trust_keeper_contacts& place) {
                       {own, forwards ? place.cluster : own, config_.node.id});
   };
   options_.on_join = [this](auto& x) { return answer_join(x); };
-  auto opened = tls::lobby::open(std::move(options_));
-  if (!opened)
-    return opened.error();
-  lobby_ = std::move(opened.value());
+  lobby_ = COPPICE_TRY(tls::lobby::open(std::move(options_)));
   return ok();
 }
 
@@ -145,7 +165,8 @@ node_port::make_dialler(std::chrono::milliseconds patience) const {
       return give_up(why);
     tls::complain("cannot connect to " + address + ": " + why);
   };
-  return net::spawn_middleman(sys_, patience, {keys_, on_dial_error});
+  return net::spawn_middleman(sys_, patience,
+                              {keys_, on_dial_error, config_.node.insecure});
 }
 
 net::node_prober node_port::make_prober() const {
@@ -153,7 +174,7 @@ net::node_prober node_port::make_prober() const {
 }
 
 std::string node_port::address_for_commands() const {
-  if (keys_)
+  if (keys_ || options_.has_task_users)
     return tls::socket_of_node(config_.data.dir);
   auto& managers = config_.worker.managers;
   return to_string(managers.empty()

@@ -21,7 +21,7 @@
 namespace coppice {
 
 /// The port on which a node listens, with TLS if the node has a credential.
-/// With TLS, this class also opens the local sockets and starts TRUST_KEEPER.
+/// This class also opens the local sockets and starts TRUST_KEEPER.
 class node_port {
 public:
   node_port(caf::actor_system& sys, const node_config& config,
@@ -32,13 +32,12 @@ public:
   /// @returns The TRUST_KEEPER; an invalid handle without TLS.
   api_actor start_keeper();
 
-  /// Listens. With TLS, connections wait until `serve`.
+  /// Listens. Connections wait until `serve`.
   /// @returns The number of the port.
   result<uint16_t> listen(const directory_impl& published);
 
   /// Starts accepting connections: passes those of nodes to CAF, starts a
-  /// CLIENT_PORT for each client, and answers join requests. Does nothing
-  /// without TLS.
+  /// CLIENT_PORT for each client, and answers join requests.
   /// @param place Its *cluster* is CLUSTER_LINK.
   result<> serve(const trust_keeper_contacts& place);
 

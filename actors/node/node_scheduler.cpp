@@ -126,14 +126,6 @@ struct shared_queue_policy : caf::policy::unprofiled {
     central_enqueue(thread->parent(), x);
   }
 
-  void resume_job_later(auto* thread, caf::resumable* x) {
-    central_enqueue(thread->parent(), x);
-  }
-
-  caf::resumable* dequeue(auto* thread) {
-    return thread->parent()->data().pop(thread->data());
-  }
-
   void foreach_resumable(auto*, auto) {
     // nop
   }
@@ -143,6 +135,33 @@ struct shared_queue_policy : caf::policy::unprofiled {
       fun(x);
   }
 };
+
+} // namespace
+
+} // namespace coppice
+
+/// Replaces CAF's loop, which spends a thousand instructions on telling its
+/// disabled logger which actor runs.
+template <>
+void caf::scheduler::worker<coppice::shared_queue_policy>::run() {
+  auto& ready = parent_->data();
+  for (;;) {
+    auto* job = ready.pop(data_);
+    // `resume` would tell it, too. Each `spawn` sets the logger again.
+    logger::set_current_actor_system(nullptr);
+    auto next = job->resume(this, max_throughput_);
+    if (next == resumable::shutdown_execution_unit)
+      return;
+    if (next == resumable::resume_later)
+      ready.push(job);
+    else
+      intrusive_ptr_release(job);
+  }
+}
+
+namespace coppice {
+
+namespace {
 
 class node_scheduler : public caf::scheduler::coordinator<shared_queue_policy> {
 public:

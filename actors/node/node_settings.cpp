@@ -3,7 +3,6 @@
 
 #include "actors/node/node_settings.hpp"
 
-#include "actors/worker/environments/build_tools.hpp"
 #include "config/node/announced_host.hpp"
 #include "config/node/values.hpp"
 #include "files/chunk_cache.hpp"
@@ -16,6 +15,8 @@
 #include "runtime/os/log.hpp"
 #include "runtime/os/shared_room.hpp"
 #include "runtime/spec/idempotency_key.hpp"
+#include "runtime/text/strings.hpp"
+#include "worker/environments/build_tools.hpp"
 
 #include <unistd.h>
 
@@ -130,10 +131,7 @@ std::string url_of(host_port at, const std::string& name, bool is_secure) {
 } // namespace
 
 std::string address_list(const std::vector<host_port>& xs) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : ", ") + to_string(x);
-  return result;
+  return join(xs, ", ", [](auto& x) { return to_string(x); });
 }
 
 file_access file_access_of(const node_config& x) {
@@ -188,6 +186,7 @@ group_options group_options_of(const node_config& x, uint64_t member,
   options.follow.stop_grace = x.task.term_grace + std::chrono::seconds{5};
   options.follow.history.keep = x.ended_kept();
   options.follow.history.dedupe_window = x.dedupe.window;
+  options.follow.history.keeps_results = true;
   options.follow.awaits_facts = true;
   options.follow.history.firings = x.history.firings;
   options.place.hosts = host_limits(x.lease.duration);
@@ -224,7 +223,6 @@ executor_options executor_options_of(const node_config& x,
   options.slots = x.worker.slots;
   options.data_dir = x.data.dir;
   options.keepalive = x.keepalive.interval;
-  options.tells_all_output = !x.fleet().empty();
   options.term_grace = x.task.term_grace;
   options.stop_budget = stop_budget_of(x);
   options.logs = {x.worker.logs_keep, x.worker.logs_max_bytes};
@@ -307,8 +305,7 @@ output_limits output_limits_of(const node_config& x) {
 
 proto::NodeCard card_of(const node_config& x, host_port listening,
                         const node_security& security) {
-  char host[256] = {};
-  ::gethostname(host, sizeof(host) - 1);
+  auto host = own_host_name();
   auto& told = x.node.advertise;
   listening = {told.host.empty() ? announced_host(x, listening) : told.host,
                told.port == 0 ? listening.port : told.port};
@@ -324,7 +321,7 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
     for (auto& label : tool_labels())
       card.add_labels(label);
     card.set_slots(x.worker.slots);
-    card.set_adopts(true);
+    card.set_adopts(true); // For 0.13.
     card.set_fleet(x.fleet());
   }
   if (security.keys)
@@ -332,9 +329,9 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
   if (x.node.roles.gateway) {
     auto is_secure = security.keys || !x.http.certificate.empty();
     auto name = !x.tls.hosts.empty()     ? x.tls.hosts.front()
-                : is_loopback(listening) ? std::string{host}
+                : is_loopback(listening) ? host
                                          : listening.host;
-    card.set_takes_task_tokens(true);
+    card.set_takes_task_tokens(true); // For 0.13.
     card.set_api_url(url_of(x.http.listen, name, is_secure));
     // A browser on this machine then needs no CA.
     if (auto& at = x.http.dashboard)
@@ -349,9 +346,11 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
 
 rank_address rank_address_of(const node_config& x) {
   auto host = host_for_ranks(x);
-  auto found = resolve_host(host, 0, std::chrono::milliseconds{500});
-  return {host, found ? interface_of(found.value()) : "",
-          is_loopback({host, 0})};
+  auto found = addresses_of(host);
+  auto is_local = is_loopback({host, 0});
+  return {host, interface_of(found), is_local,
+          std::ranges::none_of(found, &endpoint::is_shareable),
+          !is_local && !resolves_to(own_host_name(), host)};
 }
 
 } // namespace coppice

@@ -11,6 +11,7 @@
 #include "config/node/data_folder.hpp"
 #include "runtime/error.hpp"
 #include "runtime/os/log.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/actor_system.hpp>
@@ -78,13 +79,14 @@ result<api_actor> start(caf::actor_system& sys, own_cluster_options options) {
   part.groups.replicate.troubles = options.troubles;
   // The node can be downgraded for as long as the real cluster can.
   part.groups.replicate.newest_format = [board = options.board] {
-    return std::max(events_format, board->format());
+    return std::max(oldest_served_format, board->format());
   };
   // The real cluster has waited already, and its triggers may need the format.
   part.groups.replicate.upgrade_after = {};
   auto& raft = part.groups.replicate.raft;
   raft.max_entry_bytes = max_own_entry_bytes;
   raft.max_inflight_bytes = raft.max_inflight_entries * max_own_entry_bytes;
+  part.groups.follow.history.keeps_results = false;
   part.groups.start.place = [board = options.board] { return board->look(); };
   part.groups.start.cluster = options.cluster;
   auto boss = sys.spawn(manager, std::move(part),

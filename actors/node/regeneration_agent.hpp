@@ -9,10 +9,10 @@
 #include "actors/node/damage_desk.hpp"
 #include "actors/node_news.hpp"
 #include "actors/observed.hpp"
-#include "actors/worker/handover.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/regeneration/closing_node.hpp"
 #include "runtime/health/stuck_threads.hpp"
+#include "worker/commands/handover.hpp"
 
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>

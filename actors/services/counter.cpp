@@ -3,7 +3,8 @@
 
 #include "actors/services/counter.hpp"
 
-#include <charconv>
+#include "runtime/text/strings.hpp"
+
 #include <optional>
 #include <stdexcept>
 
@@ -12,15 +13,6 @@ namespace coppice {
 namespace {
 
 constexpr uint64_t most = 1'000'000;
-
-std::optional<uint64_t> parse(std::string_view text) {
-  uint64_t value = 0;
-  auto* end = text.data() + text.size();
-  auto [stopped, code] = std::from_chars(text.data(), end, value);
-  if (code != std::errc{} || stopped != end)
-    return std::nullopt;
-  return value;
-}
 
 service_effect say(unsigned status, std::string text) {
   service_effect result;
@@ -45,7 +37,8 @@ service_effect counter::handle(const service_request& x) const {
     return say(405, "this path only supports POST");
   auto query = path.size() == target.size() ? std::string_view{"by=1"}
                                             : target.substr(path.size() + 1);
-  auto by = query.starts_with("by=") ? parse(query.substr(3)) : std::nullopt;
+  auto by = query.starts_with("by=") ? parse_number<uint64_t>(query.substr(3))
+                                     : std::nullopt;
   if (!by || *by == 0 || *by > most)
     return say(400, "'by' must be a number from 1 to 1000000");
   auto result = say(200, std::to_string(value_ + *by));
@@ -54,7 +47,7 @@ service_effect counter::handle(const service_request& x) const {
 }
 
 void counter::apply(std::string_view event) {
-  auto by = parse(event);
+  auto by = parse_number<uint64_t>(event);
   if (!by)
     throw std::invalid_argument{"an event of a counter is a number"};
   value_ += *by;
@@ -65,7 +58,7 @@ std::string counter::save() const {
 }
 
 result<> counter::load(std::string_view state) {
-  auto value = parse(state);
+  auto value = parse_number<uint64_t>(state);
   if (!value)
     return error{ec::corrupt_store, "the state of a counter is a number"};
   value_ = *value;

@@ -16,6 +16,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 
 namespace coppice {
@@ -34,6 +35,8 @@ struct instance_start {
   bool is_adoptable = false;
   /// Null if it books nothing.
   std::shared_ptr<service_room> room{};
+  /// It must not start if its data folder is gone.
+  bool has_data = false;
 };
 
 /// An instance that an earlier incarnation has left with the launcher.
@@ -55,6 +58,8 @@ struct instance_news {
   /// See ServicePlace.
   std::string warning{};
   bool is_stopping = false;
+  /// See ServiceReport.
+  std::optional<bool> has_data{};
 };
 
 /// Receives the news of an instance.

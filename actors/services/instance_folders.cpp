@@ -3,14 +3,14 @@
 
 #include "actors/services/instance_folders.hpp"
 
-#include "actors/worker/environments/entering.hpp"
-#include "actors/worker/kinds/small_file.hpp"
 #include "files/attempt_files.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "worker/environments/entering.hpp"
+#include "worker/folders/small_file.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
@@ -51,10 +51,8 @@ result<std::string> pin_digest(const file_access& how, const instance_key& key,
   x.set_service(key.who.service);
   x.set_epoch(key.epoch);
   x.set_digest(digest);
-  auto reply = send_one_request(how, std::move(request));
-  if (!reply)
-    return reply.error();
-  auto& row = reply.value().service().service();
+  auto reply = COPPICE_TRY(send_one_request(how, std::move(request)));
+  auto& row = reply.service().service();
   for (auto& place : row.places())
     if (place.epoch() == key.epoch)
       return spec_at(row, place.revision()).runs_in().digest();
@@ -76,6 +74,13 @@ std::string data_suffix(const command_rights& x) {
                     : ".data";
 }
 
+/// An empty folder that the node has not closed is new, or a bare mount point.
+bool is_gone(const fs::path& folder) {
+  std::error_code err;
+  auto mode = fs::status(folder, err).permissions() & fs::perms::all;
+  return err || (mode != fs::perms::owner_all && fs::is_empty(folder, err));
+}
+
 } // namespace
 
 instance_folders::instance_folders(const fs::path& homes,
@@ -88,10 +93,17 @@ instance_folders::instance_folders(const fs::path& homes,
   // nop
 }
 
-result<> instance_folders::create() const {
-  for (auto& dir : {data_, inputs()}) {
-    if (auto made = make_folders(dir); !made)
-      return made;
+result<> instance_folders::create(bool needs_data) const {
+  if (needs_data && is_gone(data_))
+    return error{ec::not_found,
+                 "its data is not in " + data_.string()
+                   + "; put it there, or run 'coppice service move --afresh "
+                   + key_.who.service + "' to start without it"};
+  std::vector all{data_, inputs()};
+  if (user_ && user_->home.empty())
+    all.push_back(home());
+  for (auto& dir : all) {
+    COPPICE_TRY(make_folders(dir));
     if (::chmod(dir.c_str(), 0700) != 0
         || (user_
             && ::chown(dir.c_str(), user_->ids.uid(), user_->ids.gid()) != 0))
@@ -104,14 +116,20 @@ result<> instance_folders::create() const {
   return ok();
 }
 
+std::optional<bool> instance_folders::has_data() const {
+  std::error_code err;
+  auto is_empty = fs::is_empty(data_, err);
+  return err ? std::nullopt : std::optional{!is_empty};
+}
+
 result<> instance_folders::fetch(const file_access& how,
                                  const proto::ServiceSpec& spec) const {
   attempt_context at{{}, run_folder_, inputs(), {}};
   if (user_)
     at.owner = {user_->ids.uid(), user_->ids.gid()};
   auto task = task_options_of(spec);
-  auto done = fetch_inputs(how, at, task);
-  return done ? write_small_file(run_folder_ / fetched_marker_file, "") : done;
+  COPPICE_TRY(fetch_inputs(how, at, task));
+  return write_small_file(run_folder_ / fetched_marker_file, "");
 }
 
 result<> instance_folders::prepare(preparation x,
@@ -119,26 +137,20 @@ result<> instance_folders::prepare(preparation x,
   x.order.user = run_folder_;
   x.order.attempt = key_.epoch;
   x.settle = std::bind_front(pin_digest, std::cref(how), key_);
-  auto folder = x.run(how);
-  return folder ? write_small_file(run_folder_ / environment_mark,
-                                   folder.value().native())
-                : folder.error();
+  auto folder = COPPICE_TRY(x.run(how));
+  return write_small_file(run_folder_ / environment_mark, folder.native());
 }
 
 result<> instance_folders::enter(const proto::ServiceSpec& spec,
                                  bool has_amd_gpus,
                                  proto::StartCommand& x) const {
-  auto folder = read_file(run_folder_ / environment_mark);
-  if (!folder)
-    return folder.error();
+  auto folder = COPPICE_TRY(read_file(run_folder_ / environment_mark));
   if (spec.runs_in().has_setup()) {
-    enter_setup(folder.value(), x);
+    enter_setup(folder, x);
     return ok();
   }
-  if (x.working_folder().empty())
-    x.set_working_folder(inputs());
   return enter_image(
-    folder.value(),
+    folder,
     {run_folder_, {data_}, gpu_flag_for(spec.resources(), has_amd_gpus)}, x);
 }
 

@@ -9,6 +9,7 @@
 #include "runtime/service/local_services.hpp"
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -21,7 +22,11 @@ public:
   instance_folders(const std::filesystem::path& homes, const instance_key& key,
                    const command_rights& rights);
 
-  result<> create() const;
+  /// @param needs_data Whether to refuse if `data` does not exist.
+  result<> create(bool needs_data) const;
+
+  /// Returns whether `data` has any files; `nullopt` if it cannot be read.
+  std::optional<bool> has_data() const;
 
   /// Fetches the inputs of *spec* into `inputs`.
   result<> fetch(const file_access& how, const proto::ServiceSpec& spec) const;
@@ -34,8 +39,8 @@ public:
   result<> enter(const proto::ServiceSpec& spec, bool has_amd_gpus,
                  proto::StartCommand& x) const;
 
-  /// Returns an input file that was written after `fetch`; empty if there is
-  /// none.
+  /// Returns a file in `inputs` that the instance has written; empty if there
+  /// is none.
   std::string find_modified_input() const;
 
   /// Records whether the process has started and received its saved state. The
@@ -53,7 +58,13 @@ public:
     return data_;
   }
 
-  /// Returns the folder that holds the input files of the instance.
+  /// Returns HOME for a member who has no account. It lasts like `data`, but
+  /// does not keep the service on this node.
+  std::filesystem::path home() const {
+    return std::filesystem::path{data_}.replace_extension("home");
+  }
+
+  /// Returns the default working folder, which holds the input files.
   std::filesystem::path inputs() const {
     return run_folder_ / "work";
   }

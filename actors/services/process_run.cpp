@@ -67,8 +67,11 @@ void process_run_state::init(process_run_options xs) {
   self->delayed_send(self, options.tick, caf::tick_atom::value);
   if (auto kept = std::exchange(options.kept, std::nullopt))
     return adopt(*kept);
-  if (auto made = rights ? folders->create() : rights.error(); !made)
+  if (auto made
+      = rights ? folders->create(options.start.has_data) : rights.error();
+      !made)
     return finish(proto::SERVICE_FAILED, made.error().message);
+  has_data = folders->has_data();
   prepare();
 }
 
@@ -212,6 +215,7 @@ void process_run_state::on_tick() {
   if (self->clock().now() >= next_look)
     next_look = self->clock().now() + guard->look();
   self->delayed_send(self, options.tick, caf::tick_atom::value);
+  check_data();
   if (leaving || served.pid == 0)
     return;
   begin_checks();
@@ -360,18 +364,25 @@ void process_run_state::say(proto::ServiceStatus status, std::string why,
   if (status == said && warning == warned
       && (why == reason || status == proto::SERVICE_UNHEALTHY))
     return;
-  reason = why;
+  reason = std::move(why);
   said = status;
-  warned = warning;
+  warned = std::move(warning);
+  send_news();
+}
+
+void process_run_state::send_news() const {
   self->send(options.here.observer,
-             instance_news{options.start.who, options.start.epoch, status,
-                           std::move(why), std::move(warning), is_slow});
+             instance_news{options.start.who, options.start.epoch, said, reason,
+                           warned, is_slow, has_data});
 }
 
 void process_run_state::finish(proto::ServiceStatus status, std::string why) {
   if (std::exchange(over, true))
     return;
   options.here.services->erase(options.start.who, options.start.epoch);
+  // Many programs save their data only when they stop.
+  if (has_data.has_value())
+    has_data = folders->has_data();
   folders->remove();
   options.start.room = nullptr;
   say(status, std::move(why));

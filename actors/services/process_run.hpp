@@ -9,11 +9,11 @@
 #include "actors/services/instance_folders.hpp"
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/environments/preparation.hpp"
-#include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/service/command_health.hpp"
+#include "worker/commands/handover.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -129,6 +129,9 @@ struct process_run_state {
 
   void on_health_event(const proto::LaunchEvent& x);
 
+  /// Reports whether it has data, if that has changed.
+  void check_data();
+
   /// Returns why it is not healthy; empty if it is.
   std::string find_trouble(const process_findings& found) const;
 
@@ -196,6 +199,8 @@ struct process_run_state {
   void say(proto::ServiceStatus status, std::string why = {},
            std::string warning = {});
 
+  void send_news() const;
+
   void finish(proto::ServiceStatus status, std::string why);
 
   // -- member variables -------------------------------------------------------
@@ -212,6 +217,10 @@ struct process_run_state {
   /// A file among them that it has written, and when to look for one.
   std::string written;
   caf::actor_clock::time_point next_input_check{};
+
+  /// See ServiceReport.
+  std::optional<bool> has_data;
+  caf::actor_clock::time_point next_data_check{};
 
   command_health health;
 

@@ -30,7 +30,8 @@ std::chrono::milliseconds command_interval_of(const proto::ServiceSpec& x) {
 void process_run_state::begin_checks() {
   auto& spec = options.start.spec;
   auto now = self->clock().now();
-  if (spec.has_files() && written.empty() && now >= next_input_check) {
+  if (spec.working_folder().empty() && written.empty()
+      && now >= next_input_check) {
     next_input_check = now + std::chrono::seconds{10};
     std::ignore = run_in_own_thread([to = self->address(), at = *folders] {
       send_if_alive(to, inputs_checked{at.find_modified_input()});
@@ -56,6 +57,18 @@ void process_run_state::begin_checks() {
   self->send(options.launcher,
              launch_command{std::move(command.value()),
                             caf::actor_cast<launch_observer>(self)});
+}
+
+void process_run_state::check_data() {
+  auto now = self->clock().now();
+  if (now < next_data_check)
+    return;
+  auto before = std::exchange(has_data, folders->has_data());
+  // Each change is a command in the cluster's log, and files may come and go.
+  if (has_data.value_or(false))
+    next_data_check = now + std::chrono::seconds{10};
+  if (before.value_or(false) != has_data.value_or(false))
+    send_news();
 }
 
 void process_run_state::on_health_event(const proto::LaunchEvent& x) {
@@ -92,7 +105,9 @@ std::string process_run_state::find_warning(const process_findings& found) {
   if (!warning.empty() || written.empty())
     return warning;
   return "it has written " + in_quotes(written)
-         + " among its inputs, which is lost when it stops; use $COPPICE_DATA";
+         + (options.start.spec.has_files() ? " among its inputs"
+                                           : " in its working folder")
+         + ", which is lost when it stops; use $COPPICE_DATA";
 }
 
 } // namespace coppice

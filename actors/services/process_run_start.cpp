@@ -6,13 +6,13 @@
 #include "actors/services/process_run.hpp"
 #include "actors/services/process_start.hpp"
 #include "actors/services/service_logs.hpp"
-#include "actors/worker/start_command.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/os/own_ports.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/text/utf8.hpp"
+#include "worker/commands/start_command.hpp"
 
 #include <algorithm>
 
@@ -73,12 +73,12 @@ result<proto::StartCommand> process_run_state::command_with(
   out.set_id(next_launch_id());
   if (start.spec.environment().count("COPPICE_DATA") == 0)
     add_variable(out, "COPPICE_DATA", folders->data());
-  if (start.spec.has_files())
+  if (start.spec.working_folder().empty())
     out.set_working_folder(folders->inputs().string());
-  else if (auto& user = options.rights.user;
-           user && user->home.empty()
-           && !start.spec.environment().contains("HOME"))
-    add_variable(out, "HOME", folders->data());
+  if (auto& user = options.rights.user;
+      user && user->home.empty() && !start.spec.has_files()
+      && !start.spec.environment().contains("HOME"))
+    add_variable(out, "HOME", folders->home());
   if (start.spec.resources().gpus() > 0)
     set_visible_gpus(start.room->devices(), options.has_amd_gpus, out);
   auto done = add_rights(options.rights, start.spec.secrets(), out);
@@ -138,6 +138,7 @@ void process_run_state::adopt(const kept_instance& x) {
   log_begins = x.note.log_begins();
   has_inputs = running = true;
   has_been_ready = folders->is_restored();
+  has_data = folders->has_data();
   restored = !options.keeper || has_been_ready;
   await_health();
   if (has_been_ready)

@@ -3,9 +3,9 @@
 
 #include "actors/services/process_start.hpp"
 
-#include "actors/worker/start_command.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/service/service_settings.hpp"
+#include "worker/commands/start_command.hpp"
 
 #include <cstring>
 #include <map>

@@ -63,7 +63,7 @@ void service_host_state::poll() {
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
   x.set_own_machine_only(own_machine_only);
-  x.set_knows_deploys(true);
+  x.set_knows_deploys(true); // For 0.13.
   *x.mutable_room() = to_room(options.pool->capacity());
   x.set_is_stopping(stopping);
   for (auto& [key, y] : all)
@@ -193,6 +193,7 @@ void service_host_state::start(const proto::ServiceRow& row,
   x.shard = row.shard();
   x.spec = spec_at(row, place.revision());
   x.is_adoptable = place.is_adoptable() && !x.spec.exclusive();
+  x.has_data = place.has_data();
   if (x.spec.has_resources())
     x.room = std::make_shared<service_room>(options.pool, size_of(x.spec));
   run(std::move(x), nullptr);
@@ -308,6 +309,10 @@ void service_host_state::on_news(const instance_news& x) {
   auto changed = y.report.status() != x.status || y.report.why() != x.why
                  || y.report.warning() != x.warning
                  || y.report.is_stopping() != x.is_stopping;
+  if (x.has_data) {
+    changed = changed || y.report.has_data() != *x.has_data;
+    y.report.set_has_data(*x.has_data);
+  }
   y.report.set_status(x.status);
   y.report.set_why(x.why);
   y.report.set_warning(x.warning);

@@ -10,7 +10,6 @@
 #include "actors/services/native_run.hpp"
 #include "actors/services/state_keeper.hpp"
 #include "actors/worker/environments/preparation.hpp"
-#include "actors/worker/handover.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "config/node/node_config.hpp"
 #include "runtime/health/stuck_threads.hpp"
@@ -18,6 +17,7 @@
 #include "runtime/os/output_guard.hpp"
 #include "runtime/service/hang_watch.hpp"
 #include "runtime/service/host_plan.hpp"
+#include "worker/commands/handover.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/atom.hpp>

@@ -148,8 +148,7 @@ std::filesystem::path service_log_file(const std::filesystem::path& folder,
 }
 
 result<uint64_t> prepare_service_log(const std::filesystem::path& file) {
-  if (auto made = make_folders(file.parent_path()); !made)
-    return made.error();
+  COPPICE_TRY(make_folders(file.parent_path()));
   std::error_code code;
   auto size = std::filesystem::file_size(file, code);
   if (code)
@@ -191,20 +190,17 @@ result<proto::ServiceLogReply>
 read_service_logs(const std::filesystem::path& folder,
                   const proto::ServiceLogRequest& x,
                   const secret_store_ptr& secrets) {
-  if (auto checked = check_service_name(x.service()); !checked)
-    return checked.error();
+  COPPICE_TRY(check_service_name(x.service()));
   proto::ServiceLogReply out;
   auto budget = log_answer_bytes;
   for (uint32_t i = 0; i < max_service_instances; ++i) {
     if (x.has_instance() && x.instance() != i)
       continue;
-    auto logs
-      = open_logs(service_log_file(service_log_folder(folder, x.member()),
-                                   {x.service(), i}),
-                  x);
-    if (!logs)
-      return logs.error();
-    for (auto& log : logs.value()) {
+    auto logs = COPPICE_TRY(
+      open_logs(service_log_file(service_log_folder(folder, x.member()),
+                                 {x.service(), i}),
+                x));
+    for (auto& log : logs) {
       auto& part = *out.add_parts();
       part.set_instance(i);
       read_log_part(log, budget, part);

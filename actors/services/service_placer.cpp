@@ -287,12 +287,7 @@ result<proto::ServiceCommand>
 service_placer_state::command_of(const proto::ServiceRequest& x) {
   proto::ServiceCommand out;
   auto service = service_in(x);
-  auto format = x.has_kill() || x.has_pin() ? fleets_format
-                : x.has_stop() || x.has_start() || x.has_restart()
-                  ? deploys_format
-                  : format_needed_by(x.apply()).format;
-  if (auto known = expect_format(*store, format); !known)
-    return known.error();
+  COPPICE_TRY(expect_format(*store, format_needed_by(x.apply()).format));
   if (x.has_apply()) {
     if (auto checked = check_service(x.apply()); !checked)
       return error{checked.error().code, "service " + x.apply().name() + ": "
@@ -325,23 +320,21 @@ service_placer_state::command_of(const proto::ServiceRequest& x) {
   if (!x.has_move() && !x.has_kill())
     return error{ec::protocol_violation,
                  "this version does not support this action"};
-  auto moved = parse_instance_name(x.has_kill() ? x.kill() : x.move());
-  if (!moved)
-    return moved.error();
-  auto places = x.has_kill()
-                  ? kill_leaving(*row, moved.value().instance)
-                  : planner->move(*row, now(), moved.value().instance);
-  if (!places)
-    return places.error();
+  auto moved
+    = COPPICE_TRY(parse_instance_name(x.has_kill() ? x.kill() : x.move()));
+  auto places = COPPICE_TRY(
+    x.has_kill() ? kill_leaving(*row, moved.instance)
+                 : planner->move(*row, now(), moved.instance, x.afresh()));
   out.set_based_on(row->changed());
-  for (auto& place : places.value())
+  for (auto& place : places)
     *out.mutable_placed()->add_places() = place;
   return out;
 }
 
 bool service_placer_state::must_wait(const proto::ServiceRequest& x) const {
   auto* row = x.has_move() ? find(service_in(x)) : nullptr;
-  return row && !planner->hosts.settled(now()) && !planner->move(*row, now());
+  return row && !planner->hosts.settled(now())
+         && !planner->move(*row, now(), {}, true);
 }
 
 result<> service_placer_state::admit(const table_view& view,
@@ -354,8 +347,7 @@ result<> service_placer_state::admit(const table_view& view,
     return ok();
   auto need
     = x.what.has_start() ? named_objects::to_change : named_objects::to_stop;
-  if (auto okay = row ? check_service_access(person, need, *row) : ok(); !okay)
-    return okay;
+  COPPICE_TRY(row ? check_service_access(person, need, *row) : ok());
   auto& spec = row && x.what.has_start() ? row->spec() : x.what.apply();
   auto number = find_product(view, spec.run_as().product());
   auto product = number ? get_product(view, *number) : std::nullopt;
@@ -429,8 +421,8 @@ void service_placer_state::on_review() {
     return;
   if (!changes.empty() && !must_wait(changes.front().what))
     return begin_change();
-  planner->can_adopt
-    = planner->can_adopt || expect_format(*store, fleets_format);
+  planner->knows_data
+    = planner->knows_data || expect_format(*store, safe_defaults_format);
   if (auto step = planner->next(rows, dropped, dropping, now()))
     carry_out(*step);
 }

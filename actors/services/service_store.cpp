@@ -107,8 +107,7 @@ result<> check_epoch(const std::optional<proto::JournalHead>& head,
 result<> read_journal(const table_view& view, const proto::ReadJournal& x,
                       proto::JournalReply& to) {
   auto head = get_journal(view, x.service());
-  if (auto checked = check_epoch(head, x); !checked)
-    return checked;
+  COPPICE_TRY(check_epoch(head, x));
   *to.mutable_head() = std::move(*head);
   switch (x.what()) {
     case proto::ReadJournal::EVENTS:

@@ -8,6 +8,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <caf/sec.hpp>
 #include <caf/send.hpp>
@@ -67,9 +68,7 @@ std::string describe_silence_of(const known_part& part) {
 
 proto::Reply no_such_part(const std::string& part,
                           const std::vector<known_part>& all) {
-  std::string names;
-  for (auto& x : all)
-    names += (names.empty() ? "" : ", ") + x.row.name();
+  auto names = join(all, ", ", [](auto& x) { return x.row.name(); });
   return refusal(ec::not_found,
                  "there is no part " + in_quotes(part) + " here"
                    + (names.empty() ? "" : "; there are " + names));

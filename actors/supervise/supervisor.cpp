@@ -298,10 +298,7 @@ void supervisor_state::judge() {
 std::optional<error> supervisor_state::start(child& x) {
   auto& spec = x.what.spec;
   try {
-    auto made = x.what.start();
-    if (!made)
-      return made.error();
-    x.handle = std::move(made.value());
+    x.handle = COPPICE_TRY(x.what.start());
   } catch (const std::exception& why) {
     return error{ec::invalid_argument, why.what()};
   }

@@ -5,6 +5,7 @@
 
 #include "proto/api.pb.h"
 #include "runtime/task/attempt_key.hpp"
+#include "storage/rows/spec_reader.hpp"
 
 #include <caf/actor_clock.hpp>
 #include <caf/typed_response_promise.hpp>
@@ -44,6 +45,11 @@ struct change_queue {
   /// Until this time, a new lease may still carry the timeouts from before the
   /// last change.
   caf::actor_clock::time_point recent_until;
+
+  /// The same for the excludes.
+  caf::actor_clock::time_point excludes_until;
+
+  spec_reader specs;
 };
 
 } // namespace coppice

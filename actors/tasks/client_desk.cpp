@@ -4,13 +4,11 @@
 #include "actors/tasks/client_desk.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "runtime/lease/lease_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/private_queue.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -69,7 +67,6 @@ caf::result<proto::Reply> client_desk_state::lease_tasks(proto::Request& x) {
   auto& wanted = *x.mutable_lease_tasks();
   auto okay = is_recall(wanted) ? result<>{ok()} : check_lease_request(wanted);
   if (okay && !wanted.queue().empty()) {
-    okay = expect_format(*store, dependencies_format);
     bind_to_queue(owner_named_by(x.by()), wanted);
   } else if (okay && is_private_client(client_node(wanted.client()))) {
     okay = error{ec::invalid_argument,
@@ -136,7 +133,7 @@ result<std::string>
 client_desk_state::find_holder(const attempt_key& key,
                                const std::string& caller) const {
   result<std::string> holder = std::string{};
-  auto read = store->read([&](const table_view& view, uint64_t) {
+  COPPICE_TRY(store->read([&](const table_view& view, uint64_t) {
     auto row = get_task(view, key.task);
     if (!row || row->state() != proto::LEASED || row->attempt() != key.attempt)
       return;
@@ -146,9 +143,7 @@ client_desk_state::find_holder(const attempt_key& key,
     if (node && is_private_client(node->name()) && row->owner() != caller)
       holder = error{ec::forbidden, "task " + to_string(key.task)
                                       + " is in another user's private queue"};
-  });
-  if (!read)
-    return read.error();
+  }));
   return holder;
 }
 

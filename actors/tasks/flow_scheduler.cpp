@@ -74,6 +74,8 @@ void flow_scheduler_state::on_news(const run_news& xs) {
   }
   for (auto& [run, job] : xs.items)
     planner.changed(run, job);
+  for (auto& x : xs.pieces)
+    planner.changed(x);
   schedule_review();
 }
 
@@ -100,6 +102,12 @@ void flow_scheduler_state::on_review() {
   if (plan.more)
     schedule_review();
   propose(std::move(plan.turns), plan.turns_size);
+  for (auto& x : plan.pieces)
+    if (x.unkeyed.empty())
+      continue_with(std::move(x), std::nullopt);
+    else
+      ungathered.emplace_back(std::move(x));
+  gather();
   end(plan);
   propose(std::move(plan.queued));
   cancel(std::move(plan.replaced), proto::OVERLAPPED);
@@ -182,7 +190,6 @@ void flow_scheduler_state::propose(std::vector<job_turn> turns,
                                      [](auto& x) { return !x.awaits_outputs; });
   std::move(later, turns.end(), std::back_inserter(ungathered));
   turns.erase(later, turns.end());
-  gather();
   if (turns.empty())
     return settled({}, size, {});
   auto asked = std::make_shared<std::vector<job_turn>>(turns);
@@ -215,9 +222,7 @@ void flow_scheduler_state::end(run_plan& plan) {
   self->request(front, caf::infinite, std::move(request))
     .then(
       [this, ends, size](const proto::Reply& x) {
-        // An older version has no triggers that wait for the end of runs.
-        if (!x.has_error()
-            || static_cast<ec>(x.error().code()) == ec::protocol_violation)
+        if (!x.has_error())
           propose(std::move(*ends), size);
         else
           ends_settled(size, runs_in(*ends));

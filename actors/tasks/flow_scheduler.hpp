@@ -17,13 +17,17 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <variant>
 #include <vector>
 
 namespace coppice {
 
-/// From the thread that has added the outputs of earlier jobs to a spec.
+/// Turns that need the store of files.
+using file_turns = std::variant<job_turn, piece_batch>;
+
+/// From the thread that has read the files for some turns.
 struct inputs_gathered {
-  job_turn turn;
+  file_turns turns;
   std::optional<error> failure;
 };
 
@@ -99,12 +103,21 @@ struct flow_scheduler_state {
 
   void on_announced(proto::AnnouncedCommand done);
 
-  // -- inputs from earlier jobs (flow_scheduler_files.cpp) --------------------
+  // -- inputs, keys and pieces (flow_scheduler_files.cpp) ---------------------
 
-  /// Begins with the next turn in `ungathered`, if there is room.
+  /// Begins with the next turns in `ungathered`, if there is room.
   void gather();
 
   void on_gathered(inputs_gathered& x);
+
+  /// Proposes turns whose files have been read, unless that has failed.
+  void continue_with(job_turn x, std::optional<error> failure);
+  void continue_with(piece_batch x, std::optional<error> failure);
+
+  /// Handles the outcome of a batch; reviews a refused one after a pause.
+  void settled(const piece_batch& x, const proto::Outcome& outcome);
+
+  void warn_of_gather(const task_id& run, const error& why);
 
   // -- member variables -------------------------------------------------------
 
@@ -130,8 +143,8 @@ struct flow_scheduler_state {
   /// Made when it is first needed.
   std::optional<file_line> line;
 
-  /// Turns that `awaits_outputs`, and the number of those in threads.
-  std::deque<job_turn> ungathered;
+  /// Turns that wait for a thread, and the number of threads.
+  std::deque<file_turns> ungathered;
   size_t gathering = 0;
 
   caf::actor_clock::time_point next_gather_warning{};

@@ -5,7 +5,6 @@
 
 #include "actors/replies.hpp"
 #include "actors/tasks/table_queue_reader.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "runtime/dispatch/offer_messages.hpp"
 #include "runtime/health/node_rules.hpp"
 #include "runtime/lease/lease_rules.hpp"
@@ -190,12 +189,12 @@ void job_scheduler_state::on_nodes(const node_news& x) {
 }
 
 room_answer job_scheduler_state::on_room(const room_question& x) {
-  for (auto number : x.classes)
-    learn_class(number);
+  for (auto& need : x.needs)
+    learn_class(need.task_class);
   // Stale offers count as full, until the next query.
   needs_rooms_until = self->clock().now() + room_query_lifetime;
   awaits_offers(read_clock());
-  return {queue.rooms_for(x.classes, x.silent)};
+  return {queue.rooms_for(x.needs, x.silent)};
 }
 
 void job_scheduler_state::on_ready(const ready_queues& xs) {
@@ -234,7 +233,8 @@ void job_scheduler_state::on_dispatch() {
   auto read = store->read([&](const table_view& view, uint64_t) {
     auto reader = reader_of(view);
     round->picks = queue.pick_all(reader, options.max_leases);
-    round->changes = get_change_count(view);
+    if (!round->picks.empty())
+      round->changes = get_change_count(view);
     if (queue.has_own_waiting())
       watches.wake(queue, reader);
     ask_other_shards(view, reader.unclear());
@@ -317,6 +317,8 @@ void job_scheduler_state::add_assignment(const table_view& view,
     return; // The view failed; the lease will expire.
   if (spec->has_exec())
     assignment->set_owner(get_owner(view, pick.id));
+  assignment->set_takes_undeclared(spec->has_exec()
+                                   && get_format(view) >= safe_defaults_format);
   assignment->set_fills_gap(pick.fills_gap);
   auto id = id_of_rank(pick.id, lease, rank);
   auto& worker = rank == 0 ? pick.worker : pick.others[rank - 1];
@@ -328,6 +330,9 @@ void job_scheduler_state::add_assignment(const table_view& view,
     *info.mutable_gang() = to_ref(pick.id);
     info.set_number(rank);
     info.set_nodes(nodes);
+    info.set_shares_files(nodes > 1 && spec->exec().folder().empty()
+                          && !spec->exec().ends_with_first_rank()
+                          && get_format(view) >= safe_defaults_format);
     to.leases.back().gang = pick.id;
   }
   // Only rank 0 is expected to report progress.
@@ -380,7 +385,6 @@ void job_scheduler_state::lease_failed(lease_round& round,
 }
 
 void job_scheduler_state::deliver(deliveries& xs) {
-  can_adopt = can_adopt || expect_format(*store, adoption_format);
   for (auto& [key, x] : xs) {
     auto w = workers.find(key);
     if (w == workers.end() || !w->second.handle) {
@@ -394,7 +398,7 @@ void job_scheduler_state::deliver(deliveries& xs) {
     }
     self->send(tracker, granted_leases{std::move(x.leases)});
     for (auto& [message, size] : cut_delivery(x, options.max_assignments)) {
-      message.set_can_adopt(can_adopt);
+      message.set_can_adopt(true); // For 0.13.
       message.set_number(w->second.credit.send(std::move(size)));
       self->send(w->second.handle, std::move(message));
     }

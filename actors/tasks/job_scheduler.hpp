@@ -308,8 +308,9 @@ struct job_scheduler_state {
 
   /// Checks a spec, and claims a slot if one is free for it.
   /// @param previous The latest valid spec of the same request, or null.
+  /// @param is_job It is the job of a run.
   result<accepted> accept(std::string bytes, const product_routes& products,
-                          checked_spec_ptr& previous);
+                          checked_spec_ptr& previous, bool is_job);
 
   result<checked_spec_ptr> check(const std::string& bytes,
                                  const product_routes& products);
@@ -417,9 +418,6 @@ struct job_scheduler_state {
   std::set<uint32_t> asks_for_pools;
 
   bool dispatch_scheduled = false;
-
-  /// The tables have `adoption_format`.
-  bool can_adopt = false;
 
   quarantine bad_nodes{quarantine_limits{}};
 

@@ -6,6 +6,7 @@
 #include "actors/tasks/job_scheduler.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/spec/class_labels.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "storage/rows/task_tables.hpp"
 
 namespace coppice {
@@ -52,6 +53,8 @@ void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
     return;
   classes.insert_or_assign(needs, number);
   auto rules = unpack_class_labels(needs.labels);
+  if (needs.nodes > 1) // For 0.13.
+    rules.emplace_back(merges_ranks_label);
   queue.define_class(number, needs.kind, rules, needs.size, needs.pools,
                      needs.nodes);
   if (queue.is_preemptible(number))

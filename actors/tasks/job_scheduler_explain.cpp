@@ -10,7 +10,6 @@
 #include "storage/query/task_query.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -112,14 +111,13 @@ void job_scheduler_state::explain_product(const table_view& view,
   auto& shares = queue.shares();
   auto leased = get_leased(view, product);
   auto now_ms = store->clock().at(self->clock().now());
-  explain_share(
-    {out.task().product(), shares.limits_of(product),
-     std::max(shares.of(product).held, from_room(leased.room())),
-     shares.capacity(), size, now_ms - row.changed_ms(),
-     get_format(view) < sharing_format ? 0 : now_ms - leased.changed_ms(),
-     backlogs[product].is_growing(read_clock()),
-     start.yields_quota && !start.pool},
-    wall_clock_ms(), out);
+  explain_share({out.task().product(), shares.limits_of(product),
+                 std::max(shares.of(product).held, from_room(leased.room())),
+                 shares.capacity(), size, now_ms - row.changed_ms(),
+                 now_ms - leased.changed_ms(),
+                 backlogs[product].is_growing(read_clock()),
+                 start.yields_quota && !start.pool},
+                wall_clock_ms(), out);
 }
 
 } // namespace coppice

@@ -53,10 +53,11 @@ void job_scheduler_state::review_node_rules() {
 node_rule_info job_scheduler_state::info_for_rule(const proto::TaskRow& row,
                                                   const std::string& node) {
   node_rule_info out;
-  out.can_be_met
-    = std::ranges::any_of(able_nodes(row.task_class()), [&](auto& x) {
+  auto usable
+    = std::ranges::count_if(able_nodes(row.task_class()), [&](auto& x) {
         return !drained.contains(x) && (x == node || !quarantined.contains(x));
       });
+  out.can_be_met = usable >= std::max(row.gang().nodes(), 1U);
   auto own = workers.lower_bound({node, 0});
   out.is_connected = own != workers.end() && own->first.node == node
                      && !down.contains(node) && !drained.contains(node);

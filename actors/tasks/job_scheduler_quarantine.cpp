@@ -9,6 +9,7 @@
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/spec/label_rules.hpp"
+#include "runtime/text/strings.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -20,13 +21,6 @@ namespace {
 
 /// Interval between checks for due trials.
 constexpr auto review_pause = std::chrono::milliseconds{200};
-
-std::string joined(const std::vector<std::string>& xs, const char* between) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : between) + x;
-  return result;
-}
 
 } // namespace
 
@@ -56,6 +50,8 @@ void job_scheduler_state::on_failure(const attempt_end& x) {
   auto now = self->clock().now();
   auto was_trial = store->read([&](const table_view& view, uint64_t) {
     auto row = get_task(view, x.task).value_or(proto::TaskRow{});
+    if (row.rank() > 0)
+      row = get_task(view, gang_of(x.task, row)).value_or(row);
     if (row.has_node_rule())
       schedule_review();
     auto task_class
@@ -65,15 +61,14 @@ void job_scheduler_state::on_failure(const attempt_end& x) {
       return comparable_attempts(view, x.task, node, store->clock().at(now),
                                  now);
     };
-    auto gang = get_task(view, gang_of(x.task, row)).value_or(row).gang();
     return bad_nodes.failed({x.node, x.task, x.ran_for, x.why,
                              able_nodes(task_class), running_on,
-                             std::max(gang.nodes(), 1U)},
+                             std::max(row.gang().nodes(), 1U)},
                             now);
   });
   if (was_trial && was_trial.value())
     log::warn("{}: {}", options.group,
-              joined(bad_nodes.explain(x.node, now), " "));
+              join(bad_nodes.explain(x.node, now), " "));
 }
 
 void job_scheduler_state::review(const std::string& why) {
@@ -89,7 +84,7 @@ void job_scheduler_state::review(const std::string& why) {
       schedule_dispatch();
     if (bad_nodes.contains(node) && quarantined.insert(node).second)
       log::warn("{}: {}", options.group,
-                joined(bad_nodes.explain(node, now), " "));
+                join(bad_nodes.explain(node, now), " "));
     if (!bad_nodes.contains(node) && quarantined.erase(node) > 0)
       log::info("{} released node {} from quarantine: {}", options.group, node,
                 why);
@@ -165,7 +160,7 @@ job_scheduler_state::explain_withheld(uint32_t task_class) const {
                           std::back_inserter(names));
     if (!names.empty())
       out.push_back("nodes that could run it are " + why + ": "
-                    + joined(names, ", ") + "; 'coppice nodes' shows why");
+                    + join(names, ", ") + "; 'coppice nodes' shows why");
   };
   say(quarantined, "quarantined");
   auto suspected = withheld;

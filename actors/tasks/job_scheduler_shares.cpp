@@ -8,7 +8,6 @@
 #include "actors/tasks/job_scheduler.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/os/log.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -23,7 +22,7 @@ constexpr auto demand_update_interval = std::chrono::milliseconds{250};
 constexpr auto queue_poll_interval = std::chrono::seconds{1};
 
 bool has_competing_shards(const std::optional<cluster_facts>& x) {
-  return x && x->shards > 1 && x->format >= sharing_format;
+  return x && x->shards > 1;
 }
 
 } // namespace
@@ -38,8 +37,7 @@ void job_scheduler_state::on_facts(const cluster_facts& x) {
     for (auto& [key, w] : workers)
       request_pulls(w);
   if (has_competing_shards(x))
-    demands.set_shards(x.shards, shard_of_group(options.group).value_or(0),
-                       x.format < lasting_changes_format);
+    demands.set_shards(x.shards, shard_of_group(options.group).value_or(0));
   queue.set_limits(x.limits);
   if (managers.set_managers(x.managers))
     relabel_workers();

@@ -14,6 +14,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/dependencies.hpp"
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/retry_default.hpp"
 #include "runtime/spec/spec_check.hpp"
@@ -99,7 +100,8 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   checked_spec_ptr previous;
   auto has_defaults = expect_format(*store, safe_defaults_format).has_value();
   for (auto& spec : *request.mutable_specs()) {
-    auto& x = items.emplace_back(accept(std::move(spec), products, previous));
+    auto& x
+      = items.emplace_back(accept(std::move(spec), products, previous, false));
     // The jobs of runs get the default from their definitions instead.
     if (x && has_defaults)
       record_retry_default(x.value().checked->spec, x.value().bytes);
@@ -107,8 +109,7 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   auto batch = std::make_shared<submission>();
   batch->promise = self->make_response_promise<proto::Reply>();
   batch->owner = owner_named_by(asked.by());
-  if (!asked.from_task().empty()
-      && expect_format(*store, lasting_changes_format))
+  if (!asked.from_task().empty())
     if (auto id = parse_task_id(asked.from_task()))
       batch->from_task = id.value();
   std::set<std::string> trees;
@@ -176,7 +177,7 @@ caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
     } else {
       checked_spec_ptr none; // Each run has its own route.
       items.push_back(
-        accept(std::move(x.spec), {{route.name(), &route}}, none));
+        accept(std::move(x.spec), {{route.name(), &route}}, none, true));
     }
     if (items.back())
       items.back().value().turn
@@ -239,17 +240,16 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
 
 result<job_scheduler_state::accepted>
 job_scheduler_state::accept(std::string bytes, const product_routes& products,
-                            checked_spec_ptr& previous) {
+                            checked_spec_ptr& previous, bool is_job) {
   auto key = previous && bytes.size() <= options.max_payload_bytes
                ? previous->pattern.match(bytes)
                : std::nullopt;
   if (!key) {
-    auto checked = check(bytes, products);
-    if (!checked)
-      return checked.error();
-    previous = std::move(checked.value());
+    previous = COPPICE_TRY(check(bytes, products));
     key = previous->spec.idempotency_key();
   }
+  if (!is_job)
+    COPPICE_TRY(check_outside_flow(previous->spec));
   accepted item;
   item.idempotency_key = *key;
   item.bytes = std::move(bytes);
@@ -279,8 +279,7 @@ job_scheduler_state::check(const std::string& bytes,
   if (!checked)
     return checked.error();
   if (uses_files(spec))
-    if (auto stored = check_stored(spec); !stored)
-      return stored.error();
+    COPPICE_TRY(check_stored(spec));
   auto product = products.find(effective_product(spec));
   if (product == products.end())
     return error{ec::protocol_violation,
@@ -296,8 +295,7 @@ job_scheduler_state::check(const std::string& bytes,
   if (has_old_binding(out->item))
     return out;
   if (auto format = format_needed_by(spec).format; format > 0)
-    if (auto known = expect_format(*store, format); !known)
-      return known.error();
+    COPPICE_TRY(expect_format(*store, format));
   // Its trigger can wait for the zone, while its jobs could only fail.
   if (auto& run = spec.flow(); !run.trigger().empty())
     if (auto zone = expect_zone(run.zone(), "node " + options.node);
@@ -380,6 +378,8 @@ void job_scheduler_state::item_submitted(accepted& item,
     if (item.checked->spec.has_exec())
       std::ignore = store->read([&](const table_view& view, uint64_t) {
         assignment->set_owner(get_owner(view, from_ref(said.id())));
+        assignment->set_takes_undeclared(get_format(view)
+                                         >= safe_defaults_format);
       });
   } else if (said.task_class() != 0) {
     add_class(said.task_class(), item.checked->needs);

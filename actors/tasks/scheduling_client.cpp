@@ -263,6 +263,10 @@ scheduling_client_impl::behavior_type scheduling_client(
     [self](const proto::Assignments& xs) { self->state.on_assignments(xs); },
     [self](const proto::StopAttempts& x) { self->state.on_stop(x); },
     [](const proto::LogRequest& x) {
+      if (x.has_folder() || x.has_attach() || x.wants_series())
+        return refusal(x.has_folder() ? ec::not_found : ec::conflict,
+                       "task " + x.id()
+                         + " was leased by a scheduling client, not by a node");
       proto::Reply reply; // Clients keep their own output.
       reply.mutable_log()->set_attempt(x.attempt());
       reply.mutable_log()->set_missing(true);

@@ -7,7 +7,7 @@
 #include "actors/tasks/task_messages.hpp"
 #include "runtime/lease/client_kinds.hpp"
 #include "runtime/lease/client_leases.hpp"
-#include "runtime/task/checkpoint_transfer.hpp"
+#include "runtime/worker/checkpoint_transfer.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/tables/tables.hpp"
 

@@ -8,6 +8,8 @@
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -43,10 +45,14 @@ std::vector<std::string> table_queue_reader::failed_on(const task_id& id) {
   for (auto& x : attempts_before(view_, id, next_attempt(id), most))
     if (x.outcome() == proto::FAILED && !is_move(x.reason())
         && x.reason() != proto::CONTINUED)
-      out.push_back(std::cmp_less(x.deciding_rank(), x.nodes_size())
-                      ? x.nodes(static_cast<int>(x.deciding_rank()))
-                      : x.node());
+      out.push_back(deciding_node(x));
   return out;
+}
+
+std::vector<std::string>
+table_queue_reader::nodes_with_work(const task_id& id) {
+  return coppice::nodes_with_work(
+    view_, id, get_task(view_, id).value_or(proto::TaskRow{}));
 }
 
 std::vector<uint64_t> table_queue_reader::files_of(const task_id& id) {

@@ -57,6 +57,8 @@ public:
 
   std::vector<std::string> failed_on(const task_id& id) override;
 
+  std::vector<std::string> nodes_with_work(const task_id& id) override;
+
   std::vector<uint64_t> files_of(const task_id& id) override;
 
   bool has_outputs(const task_id& id) override;

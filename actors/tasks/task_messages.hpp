@@ -89,8 +89,8 @@ struct attempt_end {
   std::string why{};
 };
 
-/// To the JOB_SCHEDULER, in the order in which they became durable. Ranks
-/// that have not failed are reported with the end of their gang.
+/// To the JOB_SCHEDULER, in the order in which they became durable. Ranks are
+/// reported with the end of their gang.
 struct attempt_ends {
   std::vector<attempt_end> items;
 };
@@ -107,15 +107,15 @@ struct overdue_tasks {
   proto::Reason why = proto::TOTAL_TIMEOUT;
 };
 
-/// From the TASK_TRACKER to the JOB_SCHEDULER: would tasks of these classes
-/// start at once, one after the other?
+/// From the TASK_TRACKER to the JOB_SCHEDULER: would these tasks start at once,
+/// one after the other?
 struct room_question {
-  std::vector<uint32_t> classes;
+  std::vector<restart_need> needs;
   /// Nodes whose offers do not count.
   std::set<std::string> silent;
 };
 
-/// For each class of a `room_question`, whether it has room.
+/// For each task of a `room_question`, whether it has room.
 struct room_answer {
   std::vector<bool> fits;
 };

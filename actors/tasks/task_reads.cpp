@@ -6,7 +6,6 @@
 #include "actors/replies.hpp"
 #include "storage/query/keyed_runs.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -15,12 +14,8 @@ namespace coppice {
 result<std::vector<task_id>>
 parse_ids(const google::protobuf::RepeatedPtrField<std::string>& texts) {
   std::vector<task_id> ids;
-  for (auto& text : texts) {
-    auto id = parse_task_id(text);
-    if (!id)
-      return id.error();
-    ids.push_back(id.value());
-  }
+  for (auto& text : texts)
+    ids.push_back(COPPICE_TRY(parse_task_id(text)));
   return ids;
 }
 
@@ -34,28 +29,8 @@ proto::Reply read_tables(const tables& from, const reply_writer& f) {
   return said ? reply : refusal(said.error());
 }
 
-result<> expect_format(const tables& from, uint32_t format) {
-  auto has = from.read(
-    [](const table_view& view, uint64_t) { return get_format(view); });
-  if (!has)
-    return has.error();
-  if (has.value() >= format)
-    return ok();
-  // New tables get the newest format in a moment.
-  if (has.value() == first_tables_format)
-    return error{
-      ec::not_leader,
-      "the managers have not agreed on a common format yet; try again"};
-  return error{ec::conflict,
-               "the cluster does not support this yet: all managers must run "
-               "this version for cluster.upgrade_after (1 hour) first"};
-}
-
 proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
                         const task_amendment& amend) {
-  if (!x.owner().empty())
-    if (auto known = expect_format(from, sharing_format); !known)
-      return refusal(known.error());
   task_id after;
   if (!x.after().empty()) {
     auto parsed = parse_task_id(x.after());
@@ -99,6 +74,8 @@ proto::Reply get_reply(const tables& from, const proto::GetRequest& x,
       amend(id, task.value());
       if (x.full() && history)
         task.value().set_removal_ms(removal_date(view, id, *history));
+      if (x.wants_age())
+        task.value().set_age_ms(wall_clock_ms() - submit_date(view, id));
       *item.mutable_task() = std::move(task.value());
     }
     return ok();

@@ -29,9 +29,6 @@ using reply_writer = std::function<result<>(const table_view&, proto::Reply&)>;
 /// Returns the reply that *f* writes, or its error.
 proto::Reply read_tables(const tables& from, const reply_writer& f);
 
-/// Returns a human-readable error if some manager may not know *format* yet.
-result<> expect_format(const tables& from, uint32_t format);
-
 /// Lists tasks.
 /// @param amend Adds what is not in the tables.
 proto::Reply list_reply(const tables& from, const proto::ListRequest& x,

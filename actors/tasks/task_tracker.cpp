@@ -4,7 +4,6 @@
 #include "actors/tasks/task_tracker.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "planning/tracking/node_results.hpp"
 #include "runtime/health/node_card.hpp"
@@ -16,7 +15,6 @@
 #include "storage/query/task_query.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -95,8 +93,6 @@ void task_tracker_state::propose_ends(proto::FinishCommand items,
   // Shared, because CAF and std::function copy what a handler holds.
   auto ends = std::make_shared<std::vector<proposed_end>>();
   for (auto& item : *items.mutable_items()) {
-    if (!item.result_lost().empty() && !expect_format(*store, scripts_format))
-      item.clear_result_lost();
     auto says = evidence_of(item);
     ends->push_back({to_attempt_key(item.id(), item.attempt()), says,
                      item.reporter(),
@@ -122,14 +118,25 @@ void task_tracker_state::note_end(const proposed_end& x,
                                   attempt_ends& out) {
   if (fate.fenced() || fate.repeated())
     return;
-  attempt_end end;
+  auto gang = gangs.find_gang(x.key);
+  // A cancelled task was being stopped anyway.
+  auto says
+    = fate.state() == proto::CANCELLED ? node_evidence::nothing : x.says;
+  if (!gang)
+    return add_end({x.key, says, x.reporter, x.why}, out);
+  auto ranks = store->read([&](const table_view& view, uint64_t) {
+    return results_of_gang(view, {*gang, x.key.attempt}, fate.deciding_end());
+  });
+  auto why = cause_of(fate.deciding_end());
+  if (ranks)
+    for (auto& rank : ranks.value())
+      add_end({{rank.task, x.key.attempt}, rank.says, rank.node, why}, out);
+}
+
+void task_tracker_state::add_end(const proposed_end& x, attempt_ends& out) {
   auto* held = book.find(x.key);
-  end.node = x.reporter.empty() && held ? held->worker.node : x.reporter;
-  end.task = x.key.task;
-  // It was being stopped anyway.
-  end.says = fate.state() == proto::CANCELLED || fate.follows_other_rank()
-               ? node_evidence::nothing
-               : x.says;
+  attempt_end end{x.reporter.empty() && held ? held->worker.node : x.reporter,
+                  x.key.task, x.says};
   if (end.says == node_evidence::bad) {
     auto row = store->read([&](const table_view& view, uint64_t) {
       return get_attempt(view, x.key.task, x.key.attempt);
@@ -140,17 +147,7 @@ void task_tracker_state::note_end(const proposed_end& x,
                                             - row.value()->leased_ms()};
     end.why = x.why;
   }
-  auto gang = gangs.find_gang(x.key);
-  if (!gang || end.says == node_evidence::bad)
-    out.items.push_back(std::move(end));
-  if (!gang)
-    return;
-  auto ranks = store->read([&](const table_view& view, uint64_t) {
-    return results_of_gang(view, {*gang, x.key.attempt});
-  });
-  if (ranks)
-    for (auto& rank : ranks.value())
-      out.items.push_back({std::move(rank.node), rank.task, rank.says});
+  out.items.push_back(std::move(end));
 }
 
 void task_tracker_state::tell_ends(attempt_ends xs) {
@@ -226,7 +223,7 @@ void task_tracker_state::propose_verdicts(const proto::FinishCommand& items) {
   propose_ends(items, [this, items](proto::Outcome& outcome) {
     if (!outcome.has_error())
       return;
-    if (static_cast<ec>(outcome.error().code()) == ec::overloaded)
+    if (code_of(outcome.error()) == ec::overloaded)
       return refused_verdicts.push_back(items);
     // Their leases are still in the table: the next hello, or the next leader,
     // judges them again.
@@ -248,7 +245,7 @@ void task_tracker_state::on_granted(granted_leases& xs) {
     if (x.gang)
       gangs.add(*x.gang, key);
     if (self->clock().now() < changes.recent_until)
-      follow_change(key, false);
+      follow_change(key, self->clock().now() < changes.excludes_until);
   }
 }
 
@@ -283,14 +280,11 @@ void task_tracker_state::on_nodes(const node_news& x) {
       book.restarting(row.start.node, is_restarting(row), self->clock().now());
       if (!proves_end(row))
         continue;
-
-      auto card = decode_card(row.card);
       // Its next start says who pays for the crash, or else the leases expire.
-      if (card.has_user_code())
+      if (decode_card(row.card).has_user_code())
         continue;
       for (auto& key : book.held_by(row.start))
-        if (!is_exclusive(view, key.task)
-            && !(card.adopts() && may_be_adopted(view, key.task)))
+        if (!is_exclusive(view, key.task) && !may_be_adopted(view, key.task))
           lost.push_back({key, proto::NODE_GONE});
     }
   });
@@ -309,7 +303,6 @@ void task_tracker_state::on_tick() {
   for (auto& x : std::exchange(refused_verdicts, {}))
     propose_verdicts(x);
   expire(book.tick(self->clock().now()));
-  send_warnings();
   send_orders();
   answer_changes(self->clock().now());
   review_silences();
@@ -347,10 +340,6 @@ void task_tracker_state::expire(const std::vector<lease_book::expiry>& xs) {
   std::vector<verdict> ended;
   std::map<std::pair<std::string, proto::Reason>, size_t> counts;
   for (auto& x : xs) {
-    if (x.is_warning) {
-      orders.add_warning(x.key);
-      continue;
-    }
     if (!x.final) {
       stop_attempt(x.worker, x.key, x.reason);
       continue;

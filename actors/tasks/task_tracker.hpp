@@ -180,12 +180,19 @@ struct task_tracker_state {
   /// @pre *x* names the attempt.
   caf::result<proto::Reply>
   ask_node(const std::string& node, const proto::LogRequest& x,
-           const char* what, std::function<proto::Reply(proto::Reply)> f);
+           const char* what,
+           std::function<proto::Reply(proto::Reply)> f = std::identity{});
 
-  /// Does the same for a request that has its promise already.
-  void ask_node(const std::string& node, const proto::LogRequest& x,
-                const char* what, std::function<proto::Reply(proto::Reply)> f,
-                caf::typed_response_promise<proto::Reply> promise);
+  /// Passes the node's reply, or an error, to *f*. Answers *promise* instead if
+  /// the node is about to connect.
+  void send_to_node(const std::string& node, const proto::LogRequest& x,
+                    const char* what, std::function<void(proto::Reply)> f,
+                    caf::typed_response_promise<proto::Reply> promise);
+
+  /// Answers from the store of files, or else with `kept_output_or`.
+  void read_stored_output(const task_id& id, const proto::LogRequest& x,
+                          proto::Reply otherwise,
+                          caf::typed_response_promise<proto::Reply> promise);
 
   /// Answers with the end of the output, as its node last reported it, or with
   /// *otherwise* if that is not known.
@@ -230,8 +237,6 @@ struct task_tracker_state {
 
   /// Repeats what may have gone to a connection or a process that is gone.
   void repeat_orders(const attempt_key& key);
-
-  void send_warnings();
 
   /// Launches and stops the ranks of gangs, as far as that is due.
   void reconcile_gangs();
@@ -285,6 +290,8 @@ struct task_tracker_state {
   /// Must be called before `finished`.
   void note_end(const proposed_end& x, const proto::FinishOutcome::Item& fate,
                 attempt_ends& out);
+
+  void add_end(const proposed_end& x, attempt_ends& out);
 
   void tell_ends(attempt_ends xs);
 
@@ -367,6 +374,9 @@ struct task_tracker_state {
 
   /// Proposes to remove tasks, then continues the sweep if there is more.
   void forget(proto::ForgetCommand x, bool has_more);
+
+  /// Checks whether the store of files needs the space of old results.
+  void check_store();
 
   /// Returns whether a node is out of the list, not connected, and has no
   /// lease.

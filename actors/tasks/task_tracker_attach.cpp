@@ -5,15 +5,13 @@
 // running commands.
 
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/share/owner.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/task_token.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -35,10 +33,8 @@ struct command_query {
 result<command_query> locate_command(const table_view& view,
                                      const std::string& name,
                                      uint32_t attempt) {
-  auto id = parse_task_id(name);
-  if (!id)
-    return id.error();
-  auto row = get_task(view, id.value());
+  auto id = COPPICE_TRY(parse_task_id(name));
+  auto row = get_task(view, id);
   if (row && row->has_job())
     return error{
       ec::invalid_argument,
@@ -46,18 +42,15 @@ result<command_query> locate_command(const table_view& view,
         + (row->job().flow() ? "jobs, as RUN/JOB" : "pieces, as JOB/PIECE")};
   if (row && attempt == 0 && row->state() != proto::LEASED)
     return error{ec::conflict, "task " + name + " is not running"};
-  auto where = locate_attempt(view, id.value(), attempt);
-  if (!where)
-    return where.error();
-  command_query out{id.value(), where.value().second, {}};
+  auto where = COPPICE_TRY(locate_attempt(view, id, attempt));
+  command_query out{id, where.second, {}};
   out.request.set_id(name);
-  out.request.set_attempt(where.value().first);
-  out.request.set_limit(1); // An older node reads the output instead.
+  out.request.set_attempt(where.first);
   if (attempt != 0)
     return out;
-  if (auto task = read_task(view, id.value(), false))
+  if (auto task = read_task(view, id, false))
     out.owner = task.value().owner();
-  auto spec = spec_reader{}.read(view, id.value());
+  auto spec = spec_reader{}.read(view, id);
   if (!spec || !spec->has_exec())
     return error{ec::invalid_argument, "task " + name + " is not a command"};
   *out.request.mutable_exec()->mutable_env() = spec->exec().env();
@@ -71,20 +64,10 @@ result<command_query> locate_command(const table_view& view,
 
 result<command_query>
 locate_command(const tables& from, const std::string& name, uint32_t attempt) {
-  auto found = from.read([&](const table_view& view, uint64_t) {
+  auto found = COPPICE_TRY(from.read([&](const table_view& view, uint64_t) {
     return locate_command(view, name, attempt);
-  });
-  return found ? std::move(found.value()) : found.error();
-}
-
-/// Returns a filter that turns the reply of an older *node* into a refusal.
-auto refuse_older_node(const std::string& node) {
-  return [node](proto::Reply x) {
-    return x.has_log() ? refusal(
-             ec::conflict,
-             "node " + node + " runs an older version, which cannot do this")
-                       : x;
-  };
+  }));
+  return found;
 }
 
 } // namespace
@@ -97,7 +80,7 @@ task_tracker_state::read_series(const proto::SeriesRequest& x) {
   auto& [id, node, request, owner] = found.value();
   request.clear_exec();
   request.set_wants_series(true);
-  return ask_node(node, request, "command", refuse_older_node(node));
+  return ask_node(node, request, "command");
 }
 
 caf::result<proto::Reply>
@@ -124,8 +107,6 @@ task_tracker_state::check_token(const std::string& token) {
 caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {
   auto okay = check_attach(x.attach());
   auto is_first = opens_session(x.attach());
-  if (okay && is_first)
-    okay = expect_format(*store, index_format);
   auto found = okay ? locate_command(*store, x.attach().id(),
                                      is_first ? 0 : x.attach().attempt())
                     : okay.error();
@@ -134,8 +115,7 @@ caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {
   auto& query = found.value();
   *query.request.mutable_attach() = std::move(*x.mutable_attach());
   if (!is_first)
-    return ask_node(query.node, query.request, "command",
-                    refuse_older_node(query.node));
+    return ask_node(query.node, query.request, "command");
   proto::Command command;
   command.set_by(owner_named_by(x.by()));
   *command.mutable_access()->mutable_id() = to_ref(query.id);
@@ -143,14 +123,16 @@ caf::result<proto::Reply> task_tracker_state::attach(proto::Request& x) {
   log::info("{} gives {} access to task {}: {}", options.group, x.by(),
             to_string(query.id), command.access().what());
   auto promise = self->make_response_promise<proto::Reply>();
-  propose(std::move(command),
-          [this, query, promise](proto::Outcome& outcome) mutable {
-            if (outcome.has_error())
-              promise.deliver(refusal(to_error(outcome.error())));
-            else
-              ask_node(query.node, query.request, "command",
-                       refuse_older_node(query.node), promise);
-          });
+  propose(std::move(command), [this, query,
+                               promise](proto::Outcome& outcome) mutable {
+    if (outcome.has_error())
+      promise.deliver(refusal(to_error(outcome.error())));
+    else
+      send_to_node(
+        query.node, query.request, "command",
+        [promise](proto::Reply y) mutable { promise.deliver(std::move(y)); },
+        promise);
+  });
   return promise;
 }
 

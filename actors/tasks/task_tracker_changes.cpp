@@ -13,7 +13,6 @@
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/spec_change.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -29,8 +28,9 @@ constexpr int max_stale_plans = 10;
 /// How long the reply to a change waits for workers to confirm a time limit.
 constexpr std::chrono::seconds limit_confirmation_timeout{2};
 
+/// Returns whether workers must get a new `TimeLimit`.
 bool changes_time_limit(const proto::SpecChange& x) {
-  return changes_option(x, "attempt_timeout")
+  return changes_option(x, "exclude") || changes_option(x, "attempt_timeout")
          || changes_option(x, "warn_signal")
          || changes_option(x, "warn_before");
 }
@@ -60,15 +60,13 @@ void add_delivery_notes(const attempt_orders::delivery& x,
       + (nodes.size() > 1
            ? " and " + std::to_string(nodes.size() - 1) + " more have"
            : " has")
-      + " not confirmed the new time limit; the old one applies there until "
-        "the change arrives");
+      + " not confirmed the change; the old time limit and excludes apply "
+        "there until it arrives");
 }
 
 } // namespace
 
 caf::result<proto::Reply> task_tracker_state::on_change(proto::Request& x) {
-  if (auto known = expect_format(*store, changes_format); !known)
-    return refusal(known.error());
   if (changes.requests.size() >= max_waiting_changes)
     return refusal(ec::overloaded, "too many changes of tasks are waiting");
   auto promise = self->make_response_promise<proto::Reply>();
@@ -84,11 +82,9 @@ void task_tracker_state::propose_next_change() {
     change_plan plan;
     auto reply = read_tables(
       *store, [&](const table_view& view, proto::Reply& out) -> result<> {
-        auto made = plan_change(view, all.front().what,
-                                {options.max_payload_bytes, wall_clock_ms()});
-        if (!made)
-          return made.error();
-        plan = std::move(made.value());
+        plan = COPPICE_TRY(
+          plan_change(view, all.front().what,
+                      {options.max_payload_bytes, wall_clock_ms()}));
         *out.mutable_change() = plan.reply;
         return ok();
       });
@@ -137,6 +133,8 @@ void task_tracker_state::complete_change(const task_id& id,
   auto& request = changes.requests.front();
   auto attempts = attempts_of(*store, book, id);
   changes.recent_until = now + options.lease;
+  if (changes_option(request.what.change(), "exclude"))
+    changes.excludes_until = changes.recent_until;
   for (auto& key : attempts)
     follow_change(key, changes_time_limit(request.what.change()));
   changes.replies.push_back({std::move(reply), request.promise,
@@ -153,11 +151,13 @@ void task_tracker_state::follow_change(const attempt_key& key,
     auto x = get_lease(view, key);
     if (!x)
       return;
+    // The book enforces the limit of a scheduling client.
     if (auto& old = book.find(key)->limits;
-        sends_limit || old.attempt != x->limits.attempt
-        || old.warn_after != x->limits.warn_after
-        || old.warn_signal != x->limits.warn_signal)
-      orders.add_limit(time_limit_of(view, *x));
+        !client_of(x->worker.node)
+        && (sends_limit || old.attempt != x->limits.attempt
+            || old.warn_after != x->limits.warn_after
+            || old.warn_signal != x->limits.warn_signal))
+      orders.add_limit(time_limit_of(view, *x, changes.specs));
     x->limits.is_patient &= !x->cancel_requested && !client_of(x->worker.node);
     book.change_limits(key, x->limits,
                        total_left(x->limits, x->first_leased_ms),

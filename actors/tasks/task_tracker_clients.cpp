@@ -20,13 +20,13 @@
 #include "storage/query/held_alerts.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/query/restarting_tasks.hpp"
+#include "storage/query/reuse_query.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_counts.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -74,18 +74,13 @@ std::vector<std::string> explain_run(const table_view& view,
       out.push_back(before.value().name() + " (" + text + ") is "
                     + state_name(before.value().state()));
   }
-  // Earlier formats do not record which runs wait.
-  auto may_wait = get_format(view) < scripts_format && x.has_jobs()
-                  && x.jobs().running() == 0 && !has_ended(x.state());
   auto id = parse_task_id(x.id());
-  auto spec = id && (x.queued() || may_wait)
-                ? spec_reader{}.read(view, id.value())
-                : std::nullopt;
+  auto spec
+    = id && x.queued() ? spec_reader{}.read(view, id.value()) : std::nullopt;
   if (!spec)
     return out;
   auto& run = spec->flow();
-  if (x.queued() && !run.trigger().empty()
-      && run.overlap() != proto::OVERLAP_ALLOW)
+  if (!run.trigger().empty() && run.overlap() != proto::OVERLAP_ALLOW)
     out.push_back("its trigger " + run.trigger()
                   + " allows only one run at a time");
   if (run.flow().runs() > 0)
@@ -174,31 +169,28 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
     return refusal(id.error());
   return read_tables(
     *store, [&](const table_view& view, proto::Reply& reply) -> result<> {
-      auto task = read_task(view, id.value(), false);
-      if (!task)
-        return task.error();
+      auto task = COPPICE_TRY(read_task(view, id.value(), false));
       auto& out = *reply.mutable_explain();
-      auto* held = book.find({id.value(), task.value().attempt()});
-      merge_live(held, task.value());
-      for (auto& line : explain_state(task.value(), wall_clock_ms(),
-                                      held && held->started_ms == 0))
-        out.add_lines(std::move(line));
+      auto* held = book.find({id.value(), task.attempt()});
+      merge_live(held, task);
       for (auto& line :
-           orders.explain(book, {id.value(), task.value().attempt()}))
+           explain_state(task, wall_clock_ms(), held && held->started_ms == 0))
         out.add_lines(std::move(line));
-      if (auto line
-          = silences.explain({id.value(), task.value().attempt()}, book))
+      for (auto& line : orders.explain(book, {id.value(), task.attempt()}))
+        out.add_lines(std::move(line));
+      if (auto line = silences.explain({id.value(), task.attempt()}, book))
         out.add_lines(std::move(*line));
-      for (auto& line : gangs.explain(view, book, sessions,
-                                      {id.value(), task.value().attempt()}))
+      for (auto& line :
+           gangs.explain(view, book, sessions, {id.value(), task.attempt()}))
         out.add_lines(std::move(line));
-      if (auto line = explain_node_wait(view, task.value()); !line.empty())
+      if (auto line = explain_node_wait(view, task); !line.empty())
         out.add_lines(std::move(line));
-      for (auto& line : explain_run(view, task.value()))
+      for (auto& line : explain_run(view, task))
         out.add_lines(std::move(line));
-      out.set_stuck(
-        std::ranges::any_of(task.value().dependencies(), is_blocked));
-      *out.mutable_task() = std::move(task.value());
+      if (auto line = explain_reuse(view, id.value()); !line.empty())
+        out.add_lines(std::move(line));
+      out.set_stuck(std::ranges::any_of(task.dependencies(), is_blocked));
+      *out.mutable_task() = std::move(task);
       return ok();
     });
 }
@@ -222,8 +214,6 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
 }
 
 proto::Reply task_tracker_state::usage(const proto::UsageRequest& x) const {
-  if (auto known = expect_format(*store, sharing_format); !known)
-    return refusal(known.error());
   return read_tables(*store, [&](const table_view& view, proto::Reply& reply) {
     *reply.mutable_usage() = sum_usage(view, x, wall_clock_ms());
     return ok();
@@ -245,6 +235,7 @@ proto::Reply task_tracker_state::nodes() {
       if (w) {
         out.set_connected(w->is_connected);
         out.set_heard_ms(w->heard_ms);
+        out.set_unsent_logs(w->is_connected ? w->unsent_logs : 0);
       }
     }
     return ok();
@@ -336,8 +327,6 @@ caf::result<proto::Reply> task_tracker_state::hold(const proto::HoldRequest& x,
   auto ids = parse_ids(x.ids());
   if (!ids)
     return refusal(ids.error());
-  if (auto known = expect_format(*store, pauses_format); !known)
-    return refusal(known.error());
   proto::Command command;
   command.set_by(by);
   command.mutable_hold()->set_resume(x.resume());
@@ -361,9 +350,6 @@ caf::result<proto::Reply> task_tracker_state::hold(const proto::HoldRequest& x,
 
 caf::result<proto::Reply>
 task_tracker_state::retry(const proto::RetryRequest& x, const std::string& by) {
-  if (auto known = x.fresh() ? expect_format(*store, resume_format) : ok();
-      !known)
-    return refusal(known.error());
   auto planned = store->read(
     [&](const table_view& view, uint64_t) { return plan_retry(view, x); });
   if (!planned)
@@ -374,10 +360,6 @@ task_tracker_state::retry(const proto::RetryRequest& x, const std::string& by) {
 caf::result<proto::Reply>
 task_tracker_state::retry(const proto::RetryLatestRequest& x,
                           const std::string& by) {
-  if (auto known = expect_format(*store, x.keep_progress() ? changes_format
-                                                           : scripts_format);
-      !known)
-    return refusal(known.error());
   auto planned = store->read([&](const table_view& view, uint64_t) {
     return plan_retry(view, x, options.max_payload_bytes);
   });

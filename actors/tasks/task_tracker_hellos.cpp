@@ -120,8 +120,8 @@ task_tracker_state::welcome(open_hello& x,
   proto::Welcome out;
   out.set_lease_ms(options.lease.count());
   out.set_shards(cluster.shards);
-  out.set_delegates_limits(true);
-  out.set_allows_quiet(true);
+  out.set_delegates_limits(true); // For 0.13.
+  out.set_allows_quiet(true);     // For 0.13.
   auto ended = store->read([&](const table_view& view, uint64_t) {
     for (auto& y : x.steps.accept_offers(view, outcome.offers(), out)) {
       book.grant(y.key, who, y.limits, total_left(y.limits, y.first_leased_ms),
@@ -187,7 +187,9 @@ void task_tracker_state::stop_waiting_for(const std::set<std::string>& nodes) {
   auto until_ms
     = state_now() + std::max(options.lease, options.patience).count();
   auto found = store->read([&](const table_view& view, uint64_t) {
-    return end_waits_for(view, nodes, until_ms);
+    return end_waits_for(view, nodes, until_ms, [this](auto& node) {
+      return sessions.is_node_connected(node);
+    });
   });
   if (found)
     wake(std::move(found.value()));

@@ -4,13 +4,13 @@
 // The part of the TASK_TRACKER that removes ended tasks and forgotten nodes.
 
 #include "actors/replies.hpp"
-#include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/lease/client_leases.hpp"
 #include "runtime/os/log.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 namespace coppice {
 
@@ -20,15 +20,16 @@ namespace {
 /// their turn.
 constexpr auto sweep_pace = std::chrono::milliseconds{10};
 
+constexpr auto store_query_timeout = std::chrono::seconds{10};
+
 } // namespace
 
 void task_tracker_state::sweep() {
   auto now = self->clock().now();
-  // An older replica of this shard would ignore the products' own limits.
-  if (!lead.ready || options.awaits_facts
-      || (!history.limits().of_successes.empty()
-          && !expect_format(*store, lasting_changes_format)))
+  if (!lead.ready || options.awaits_facts)
     return history.postpone(now);
+  if (options.cluster && history.take_store_query(now))
+    check_store();
   if (!history.is_due(now))
     return;
   auto found = store->read([&](const table_view& view, uint64_t) {
@@ -64,6 +65,24 @@ void task_tracker_state::forget(proto::ForgetCommand x, bool has_more) {
   });
 }
 
+void task_tracker_state::check_store() {
+  proto::Request query;
+  query.mutable_read_files();
+  // Failures are ignored, because the query is repeated.
+  self->request(options.cluster, store_query_timeout, std::move(query))
+    .then(
+      [this](const proto::Reply& x) {
+        if (!x.has_read_files())
+          return;
+        std::ignore = store->read([&](const table_view& view, uint64_t) {
+          history.on_store(view,
+                           {x.read_files().head(), options.store_policy()},
+                           {self->clock().now(), state_now(), wall_clock_ms()});
+        });
+      },
+      [](const caf::error&) {});
+}
+
 bool task_tracker_state::is_forgotten(const proto::NodeRow& x) {
   const worker_key who{x.name(), x.incarnation()};
   return cluster.is_gone(who.node) && !sessions.is_connected(who)
@@ -79,7 +98,7 @@ void task_tracker_state::forget_nodes() {
       if (is_forgotten(row) && room.take(row.name().size()))
         *names.Add() = row.name();
   });
-  if (!read || names.empty() || !expect_format(*store, fleets_format))
+  if (!read || names.empty())
     return;
   // One that has come back meanwhile is told to register again.
   propose(command, [this, names](proto::Outcome&) {

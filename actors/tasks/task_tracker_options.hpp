@@ -3,10 +3,13 @@
 
 #pragma once
 
+#include "actors/messages.hpp"
+#include "planning/file_requests.hpp"
 #include "runtime/batch.hpp"
 #include "storage/query/history_walk.hpp"
 
 #include <chrono>
+#include <functional>
 #include <string>
 
 namespace coppice {
@@ -45,6 +48,11 @@ struct task_tracker_options {
   /// Whether to remove no tasks before a `cluster_facts` arrives, because a
   /// product may keep them for longer.
   bool awaits_facts = false;
+  /// The DIRECTORY, and the FILE_DESK of this shard; invalid in some tests.
+  api_actor cluster{};
+  api_actor files{};
+  /// Returns the current limits of the store of files.
+  std::function<file_policy()> store_policy{};
 };
 
 } // namespace coppice

@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "actors/tasks/task_tracker.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -11,31 +10,9 @@
 
 namespace coppice {
 
-namespace {
-
-/// Returns the request that `coppice signal` would send. Its session id is
-/// fixed, so the worker ignores a repetition.
-proto::LogRequest warning_request(const attempt_key& key, const clocks& x) {
-  proto::LogRequest out;
-  out.set_id(to_string(key.task));
-  out.set_attempt(key.attempt);
-  out.set_limit(1);
-  auto& attach = *out.mutable_attach();
-  attach.set_id(out.id());
-  attach.set_session(out.id() + '.' + std::to_string(key.attempt) + '.'
-                     + std::to_string(x.warn_after.count()));
-  attach.mutable_signal()->set_name(x.warn_signal);
-  return out;
-}
-
-} // namespace
-
 void task_tracker_state::send_orders() {
-  for (auto& [who, order] : orders.take_due(book, self->clock().now())) {
-    if (auto* w = sessions.find(who); w && w->format < lasting_changes_format)
-      orders.drop_limits(book, who);
+  for (auto& [who, order] : orders.take_due(book, self->clock().now()))
     send_to(who, std::move(order));
-  }
 }
 
 void task_tracker_state::repeat_orders(const attempt_key& key) {
@@ -73,25 +50,6 @@ void task_tracker_state::reconcile_gangs() {
   for (auto& key : due.value().stops) {
     book.stopping(key, proto::RANK_STOPPED, now);
     stop_attempt(book.find(key)->worker, key, proto::RANK_STOPPED);
-  }
-}
-
-void task_tracker_state::send_warnings() {
-  for (auto key : orders.take_warnings(book)) {
-    auto* held = book.find(key);
-    if (!sessions.is_connected(held->worker)) {
-      orders.add_warning(key);
-      continue;
-    }
-    self
-      ->request(workers.at(held->worker.node), options.log_timeout,
-                warning_request(key, held->limits))
-      .then(
-        [this, key](const proto::Reply& reply) {
-          if (reply.has_error())
-            orders.add_warning(key);
-        },
-        [this, key](const caf::error&) { orders.add_warning(key); });
   }
 }
 

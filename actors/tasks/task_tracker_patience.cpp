@@ -33,7 +33,7 @@ void task_tracker_state::ask_for_capacity(silence_watch::capacity_query x) {
   // it ends.
   self
     ->request(scheduler, caf::infinite,
-              room_question{std::move(x.classes), std::move(x.silent_nodes)})
+              room_question{std::move(x.needs), std::move(x.silent_nodes)})
     .then(
       [this](const room_answer& answer) {
         expire(silences.give_up(silences.on_capacity(answer.fits), book));

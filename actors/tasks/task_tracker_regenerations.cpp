@@ -7,11 +7,11 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -23,8 +23,6 @@ task_tracker_state::regenerate(const proto::RegenerateTaskRequest& x) {
   auto id = parse_task_id(x.id());
   if (!id)
     return refusal(id.error());
-  if (auto known = expect_format(*store, resume_format); !known)
-    return refusal(known.error());
   if (x.reason().size() > max_regeneration_words)
     return refusal(ec::invalid_argument, "the reason is too long");
   return read_tables(
@@ -41,8 +39,7 @@ task_tracker_state::regenerate(const proto::RegenerateTaskRequest& x) {
         *out.mutable_ended() = std::move(*ended);
         return ok();
       }
-      if (auto okay = may_regenerate(view, key); !okay)
-        return okay;
+      COPPICE_TRY(may_regenerate(view, key));
       auto& who = book.find(key)->worker;
       proto::StopAttempts order;
       order.set_reason(proto::TASK_REGENERATED);
@@ -76,10 +73,8 @@ result<> task_tracker_state::may_regenerate(const table_view& view,
   if (!held->checkpoint_refused.empty())
     return refuse("its last checkpoint was not saved: "
                   + held->checkpoint_refused);
-  auto* w = sessions.find(held->worker);
-  if (w && w->format < resume_format)
-    return refuse(held->worker.node
-                  + " runs an older version, which cannot regenerate tasks");
+  if (client_of(held->worker.node))
+    return refuse("it is leased by a scheduling client");
   return ok();
 }
 

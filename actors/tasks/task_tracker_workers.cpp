@@ -12,7 +12,6 @@
 #include "runtime/task/retry_policy.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <set>
 #include <utility>
@@ -60,13 +59,13 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
   ack.set_shards(cluster.shards);
   auto now = self->clock().now();
   cluster.add_drain_orders(x.node(), now, ack);
-  auto* w = sessions.heard({x.node(), x.incarnation()}, wall_clock_ms());
-  if (!w) {
+  if (!sessions.heard({x.node(), x.incarnation()}, wall_clock_ms())) {
     set_error(*ack.mutable_error(),
               {ec::not_found, "this leader does not know node " + x.node()
                                 + ": it must register first"});
     return ack;
   }
+  sessions.set_unsent_logs(x.node(), x.unsent_logs());
   // This answer promises nothing, so it needs no barrier.
   if (x.is_idle() && book.count({x.node(), x.incarnation()}) == 0) {
     ack.set_is_idle(true);
@@ -89,7 +88,7 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
         key,
         std::chrono::milliseconds{std::max(x.sent_ms(), report.started_ms())
                                   - report.started_ms()},
-        now, w->format >= lasting_changes_format);
+        now);
     book.transfers(key, report.transfer(), now);
     book.details(key, report);
     if (report.has_rank())

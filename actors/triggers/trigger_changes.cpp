@@ -13,6 +13,7 @@
 #include "planning/format_needs.hpp"
 #include "planning/triggers/event_handover.hpp"
 #include "planning/triggers/schedule_edits.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/retry_default.hpp"
 #include "storage/rows/backlog_rows.hpp"
@@ -109,7 +110,7 @@ void trigger_scheduler_state::propose_change() {
   auto& x = *asked.mutable_change_flows()->mutable_change();
   auto time_ms = options.clock();
   if (expect_format(*store, safe_defaults_format))
-    record_retry_default(x);
+    record_defaults(x);
   if (auto okay = expect_format(*store, format_needed_by(x).format); !okay)
     return end_change(refusal(okay.error()));
   result<proto::ChangeFlowsReply> done = proto::ChangeFlowsReply{};
@@ -153,7 +154,7 @@ void trigger_scheduler_state::on_outcome(const proto::DefinitionCommand& x,
     return on_changed(x);
   }
   // An event has overtaken the change, which is proposed again.
-  if (static_cast<ec>(outcome.definition().error().code()) == ec::overloaded)
+  if (code_of(outcome.definition().error()) == ec::overloaded)
     changing_at.reset();
   else
     end_change(refusal(to_error(why)));

@@ -3,7 +3,6 @@
 
 // The part of the TRIGGER_SCHEDULER that handles events.
 
-#include "actors/tasks/task_reads.hpp"
 #include "actors/triggers/trigger_scheduler.hpp"
 #include "planning/triggers/cluster_start.hpp"
 #include "planning/triggers/end_news.hpp"
@@ -52,8 +51,6 @@ trigger_scheduler_state::on_emit(const proto::Request& asked) {
   auto okay = check_own_event(x.name());
   if (okay)
     okay = check_event_data(data);
-  if (okay)
-    okay = expect_format(*store, events_format);
   if (okay && x.idempotency_key().size() > longest_key)
     okay = error{ec::invalid_argument,
                  "the key of an event must have at most 256 bytes"};
@@ -62,8 +59,7 @@ trigger_scheduler_state::on_emit(const proto::Request& asked) {
   proto::NoteCommand note;
   note.set_name(x.name());
   note.set_data(data);
-  if (expect_format(*store, counts_format))
-    note.set_by(asked.by());
+  note.set_by(asked.by());
   note.set_text(clean_utf8(x.name() + " " + data, longest_text));
   if (!x.idempotency_key().empty())
     note.set_key(x.name() + " " + x.idempotency_key());
@@ -156,8 +152,6 @@ void trigger_scheduler_state::emit(proto::NoteCommand x, reply_handler f) {
       return;
     f = [this, key = x.key()](const proto::Reply& y) {
       auto waiting = emitting.extract(key);
-      if (!y.has_error())
-        keys.add(key, y.emit().number());
       for (auto& one : waiting.mapped())
         one(y);
     };
@@ -187,7 +181,7 @@ trigger_scheduler_state::find_key(const std::string& key) const {
   auto read = store->read([&](const table_view& view, uint64_t) {
     return find_event_key(view, key);
   });
-  return read && read.value() ? read.value() : keys.find(key);
+  return read ? read.value() : std::nullopt;
 }
 
 bool trigger_scheduler_state::is_accepted(const proto::Event& event) const {
@@ -202,26 +196,22 @@ bool trigger_scheduler_state::is_accepted(const proto::Event& event) const {
 
 result<>
 trigger_scheduler_state::check_backlogs(const proto::Event& event) const {
-  auto full = store->read([&](const table_view& view, uint64_t) {
+  auto full = COPPICE_TRY(store->read([&](const table_view& view, uint64_t) {
     auto has_room = get_count(view, definition_count::backlog_bytes)
                     < options.max_backlog_bytes;
     return planner.events().find_full(view, event,
                                       has_room ? options.max_backlog : 1);
-  });
-  if (!full)
-    return full.error();
-  if (full.value().empty())
+  }));
+  if (full.empty())
     return ok();
   return error{ec::overloaded, "too many events are waiting for the trigger "
-                                 + full.value()
-                                 + "; 'coppice status' shows why"};
+                                 + full + "; 'coppice status' shows why"};
 }
 
-void trigger_scheduler_state::watch_start() {
+void trigger_scheduler_state::watch_start(uint64_t last) {
   auto settled = self->clock().now() >= since + options.settled;
-  std::pair here{last_event(), settled};
-  if (options.self.node.empty() || watched == here
-      || !expect_format(*store, events_format))
+  std::pair here{last, settled};
+  if (options.self.node.empty() || watched == here)
     return;
   watched = here;
   auto found = store->read([&](const table_view& view, uint64_t) {

@@ -10,7 +10,6 @@
 #include "runtime/event/event_data.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -49,12 +48,13 @@ trigger_scheduler_state::on_follow(const proto::FollowRequest& x) {
   return answer;
 }
 
-void trigger_scheduler_state::tell_followers() {
+void trigger_scheduler_state::tell_followers(uint64_t last) {
   if (followers.empty())
     return;
-  auto last = last_event();
   auto time = self->clock().now();
-  auto newest = expect_format(*store, events_format) ? news.version() + 1 : 0;
+  auto needs_news = [this](auto& x) { return version_for(x.what, 1) > 0; };
+  auto newest
+    = std::ranges::any_of(followers, needs_news) ? news.version() + 1 : 0;
   for (auto& x : std::exchange(followers, {}))
     if (auto version = version_for(x.what, newest);
         x.what.known() != version || time >= x.deadline
@@ -91,8 +91,9 @@ proto::Reply trigger_scheduler_state::news_for(const proto::FollowRequest& x,
       }
       batch_room room{options.batch};
       for_each_event(view, x.seen_event(), [&](auto& event) {
+        // Nodes do not get the events of members.
         if (!planner.is_awaited_by_nodes(event_name(event))
-            || !event.products().empty()) // Older nodes would ignore those.
+            || !event.products().empty())
           return true;
         if (!room.take(event.ByteSizeLong())) {
           out.set_last_event(event.number() - 1);
@@ -169,12 +170,6 @@ trigger_scheduler_state::take_firings(const proto::FollowRequest& x) {
   return promise;
 }
 
-bool trigger_scheduler_state::is_end_needed(const table_view& view,
-                                            const std::string& trigger) const {
-  return get_format(view) >= causes_format
-         || is_awaited(std::string{ended_prefix} + trigger);
-}
-
 void trigger_scheduler_state::conclude(const proto::FollowRequest& x,
                                        const reply_handler& f) {
   proto::EndedRequest ends;
@@ -182,14 +177,13 @@ void trigger_scheduler_state::conclude(const proto::FollowRequest& x,
   auto told = std::make_shared<proto::Command>();
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& firing : x.firings())
-      if (is_end_needed(view, firing.trigger()))
-        if (auto end = find_end(view, firing);
-            end && room.take(firing.ByteSizeLong())) {
-          *ends.add_runs() = std::move(*end);
-          auto& row = *told->mutable_definition()->add_put_firings();
-          row = firing;
-          row.set_told(true);
-        }
+      if (auto end = find_end(view, firing);
+          end && room.take(firing.ByteSizeLong())) {
+        *ends.add_runs() = std::move(*end);
+        auto& row = *told->mutable_definition()->add_put_firings();
+        row = firing;
+        row.set_told(true);
+      }
   });
   if (!read)
     return f(refusal(read.error()));
@@ -212,9 +206,8 @@ void trigger_scheduler_state::review_ends() {
   proto::FollowRequest all;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& [trigger, unused] : planner.triggers().all())
-      if (is_end_needed(view, trigger))
-        for (auto& firing : find_untold(view, trigger))
-          *all.add_firings() = std::move(firing);
+      for (auto& firing : find_untold(view, trigger))
+        *all.add_firings() = std::move(firing);
   });
   if (read && all.firings_size() > 0)
     conclude(all,

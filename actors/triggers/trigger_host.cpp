@@ -6,6 +6,7 @@
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/refusal.hpp"
 
 #include <utility>
 #include <vector>
@@ -90,9 +91,10 @@ void trigger_host_state::mirror(const proto::FollowReply& x) {
     .then(
       [this, x](const proto::Reply& reply) {
         auto& why = reply.error();
+        auto is_restarting = code_of(why) == ec::not_leader
+                             || code_of(why) == ec::deadline_exceeded;
         if (std::exchange(refused, why.message()) != why.message()
-            && reply.has_error()
-            && static_cast<ec>(why.code()) != ec::not_leader)
+            && reply.has_error() && !is_restarting)
           log::error("{} cannot store the triggers of the cluster: {}", name,
                      refused);
         if (!reply.has_mirror())

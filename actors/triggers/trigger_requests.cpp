@@ -10,6 +10,7 @@
 #include "planning/run_owners.hpp"
 #include "planning/triggers/node_firings.hpp"
 #include "planning/triggers/unstarted_firings.hpp"
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/event/event_data.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/share/owner.hpp"
@@ -23,6 +24,8 @@
 #include "storage/rows/trust_rows.hpp"
 
 #include <algorithm>
+#include <map>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -58,15 +61,12 @@ result<proto::Request> fire_by_hand(const table_view& view,
   if (!row)
     return no_such_definition(view, x.name(), true);
   auto trigger = trigger_in(*row);
-  flow_reader flows{view};
-  auto run = make_firing(trigger, now, std::ref(flows));
-  if (!run)
-    return run.error();
-  run.value().set_idempotency_key(fired_by_hand(x.name())
-                                  + x.idempotency_key());
+  flow_cache flows{view};
+  auto run = COPPICE_TRY(make_firing(trigger, now, std::ref(flows)));
+  run.set_idempotency_key(fired_by_hand(x.name()) + x.idempotency_key());
   mark_author(view, *row);
   return submit_by_hand(asked, author_of(*row), authors_of(view, trigger),
-                        std::move(run.value()));
+                        std::move(run));
 }
 
 /// Adds the last run of a trigger, what is wrong with it, and when nodes start
@@ -174,9 +174,34 @@ void add_paused_backlogs(const table_view& view, const std::string& product,
   }
 }
 
+/// Names the paused triggers of each owner who is revoked.
+/// @param product Only those of this product; empty: all.
+void add_revoked_owners(const table_view& view,
+                        const std::set<std::string>& paused,
+                        const std::string& product, proto::TriggersReply& out) {
+  std::map<std::string, std::vector<std::string>> by_owner;
+  for (const auto& name : paused)
+    if (product.empty() || product_of_flow(name) == product)
+      if (auto row = get_trigger(view, name))
+        by_owner[row->owner()].push_back(name);
+  for (const auto& [owner, names] : by_owner) {
+    if (!is_locked_out(view, owner))
+      continue;
+    auto& x = *out.add_concerns();
+    x.set_weight(proto::Concern::NOTICE);
+    x.set_text(owner
+               + " is revoked, so these triggers are paused until "
+                 "somebody takes them over: "
+               + some_names(names));
+    x.set_hint("coppice trigger show " + names.front());
+    x.set_about("/v1/triggers");
+    x.set_product(product);
+  }
+}
+
 /// Adds what is wrong with the triggers that the author of *asked* may see.
 void add_trigger_concerns(const table_view& view, const proto::Request& asked,
-                          const trigger_troubles& troubles, int64_t now,
+                          const trigger_planner& planner, int64_t now,
                           proto::TriggersReply& out) {
   auto caller = get_person(view, owner_named_by(asked.by()));
   if (!caller.is_member()) {
@@ -184,9 +209,10 @@ void add_trigger_concerns(const table_view& view, const proto::Request& asked,
     caller.add_products("");
   }
   for (auto& product : caller.products()) {
-    troubles.add_concerns(now, out, product);
+    planner.troubles().add_concerns(now, out, product);
     add_failed_triggers(view, product, now, out);
     add_paused_backlogs(view, product, out);
+    add_revoked_owners(view, planner.paused(), product, out);
   }
 }
 
@@ -251,7 +277,7 @@ proto::Reply trigger_scheduler_state::list(const proto::Request& asked) const {
         = x.limit() == 0 ? max_listed : std::min(x.limit(), max_listed);
       auto next = all.all().upper_bound(x.after());
       if (x.after().empty())
-        add_trigger_concerns(view, asked, planner.troubles(), now(), out);
+        add_trigger_concerns(view, asked, planner, now(), out);
       batch_room room{{limit, max_listed_bytes}};
       for (; next != all.all().end() && !room.is_full(); ++next) {
         if (auto row = get_trigger(view, next->first)) {

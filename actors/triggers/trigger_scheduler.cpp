@@ -3,7 +3,6 @@
 
 #include "actors/triggers/trigger_scheduler.hpp"
 
-#include "actors/tasks/task_reads.hpp"
 #include "actors/ticks.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/share/owner.hpp"
@@ -66,21 +65,21 @@ void trigger_scheduler_state::on_review() {
     return load();
   for (auto& [what, answer] : std::exchange(lists, {}))
     answer.deliver(list(what));
+  auto last = last_event();
   if (options.place) {
     end_absent();
   } else {
-    watch_start();
+    watch_start(last);
     review_ends();
   }
-  tell_followers();
+  tell_followers(last);
   complain(planner.troubles().take_news());
   if (!planner.records().empty())
     return write_records();
   if (has_news && is_ready)
     record();
   auto next = planner.wake();
-  auto is_due
-    = (next && *next <= time) || planner.events().is_due(last_event(), time);
+  auto is_due = (next && *next <= time) || planner.events().is_due(last, time);
   if (!is_due || !is_ready)
     return;
   // A newer leader may know about changes, so prove the lead first.
@@ -105,10 +104,6 @@ void trigger_scheduler_state::load() {
     for (auto& x : workers_in(get_list_rows(view), get_time(view).date_ms))
       if (x.healthy && !options.place)
         positions.set(x.node, 0, since);
-    for_each_event(view, 0, [this](auto& x) {
-      keys.add(x.key(), x.number());
-      return true;
-    });
   });
   if (!read)
     return fail(read.error());
@@ -158,7 +153,6 @@ void trigger_scheduler_state::start_due() {
   auto handled = planner.events().handled();
   has_news |= planner.triggers().all().empty()
                 ? handled >= recorded_event + idle_event_step
-                    && expect_format(*store, backlog_format)
                 : handled != recorded_event;
   auto others = std::stable_partition(runs.begin(), runs.end(),
                                       [](auto& x) { return x.is_of_service; });

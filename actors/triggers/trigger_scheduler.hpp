@@ -9,9 +9,8 @@
 #include "planning/triggers/definition_mirror.hpp"
 #include "planning/triggers/event_followers.hpp"
 #include "planning/triggers/event_handover.hpp"
-#include "planning/triggers/event_keys.hpp"
 #include "planning/triggers/trigger_planner.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <caf/actor_clock.hpp>
@@ -200,7 +199,8 @@ struct trigger_scheduler_state {
   void emit(proto::NoteCommand x, reply_handler f);
 
   /// Checks whether the cluster has started.
-  void watch_start();
+  /// @param last See `last_event`.
+  void watch_start(uint64_t last);
 
   /// Returns the number of the last event.
   uint64_t last_event() const;
@@ -216,7 +216,8 @@ struct trigger_scheduler_state {
   caf::result<proto::Reply> on_follow(const proto::FollowRequest& x);
 
   /// Sends news to the nodes that wait for it.
-  void tell_followers();
+  /// @param last See `last_event`.
+  void tell_followers(uint64_t last);
 
   /// @param version Version that the node should have; 0 for no definitions.
   proto::Reply news_for(const proto::FollowRequest& x, uint64_t version) const;
@@ -227,9 +228,6 @@ struct trigger_scheduler_state {
 
   /// Handles what a node reports about triggers there.
   caf::result<proto::Reply> take_firings(const proto::FollowRequest& x);
-
-  /// Returns whether anything is written when a trigger has ended on its nodes.
-  bool is_end_needed(const table_view& view, const std::string& trigger) const;
 
   /// Announces triggers that have ended on enough nodes.
   void conclude(const proto::FollowRequest& x, const reply_handler& f);
@@ -336,9 +334,6 @@ struct trigger_scheduler_state {
   /// Last event at the last check for a start of the cluster, and whether the
   /// health of nodes could be trusted by then.
   std::optional<std::pair<uint64_t, bool>> watched;
-
-  /// Stands in for the table of keys until the cluster has format 9.
-  event_keys keys;
 
   /// Callers that wait for events being committed, by key.
   std::map<std::string, std::vector<reply_handler>> emitting;

@@ -8,6 +8,7 @@
 #include "runtime/group_name.hpp"
 #include "runtime/os/boot_time.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/refusal.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -70,6 +71,8 @@ void executor_state::init(executor_options xs) {
       options.room->recent()->add(unsaved_work_id(task), unsaved_work_bytes);
   files = options.threads ? self->spawn<caf::detached>(executor_files, paths)
                           : self->spawn(executor_files, paths);
+  uploads.emplace(self->system(), options.store, options.files,
+                  options.secrets);
   starters = options.starters;
   for (auto& x : options.kinds)
     if (x.run)
@@ -86,12 +89,8 @@ void executor_state::init(executor_options xs) {
 caf::result<proto::Reply>
 executor_state::on_log_request(const proto::LogRequest& x) {
   auto task = parse_task_id(x.id());
-  if (!task) {
-    proto::Reply reply;
-    reply.mutable_error()->set_code(static_cast<uint32_t>(task.error().code));
-    reply.mutable_error()->set_message(task.error().message);
-    return reply;
-  }
+  if (!task)
+    return refusal(task.error());
   if ((x.has_attach() || x.wants_series() || !x.token().empty())
       && options.inspector) {
     auto* control = control_of({task.value(), x.attempt()});
@@ -106,6 +105,7 @@ executor_state::on_log_request(const proto::LogRequest& x) {
   ask.key = {task.value(), x.attempt()};
   ask.offset = x.offset();
   ask.limit = x.limit();
+  ask.wants_streams = x.wants_streams();
   ask.known = runner->table().latest(task.value());
   if (x.attempt() != 0 && runner->table().holds(ask.key))
     ask.known = x.attempt();
@@ -151,6 +151,9 @@ void executor_state::prune_logs() {
         auto runs = [this](const kept_log& x) {
           return runner->attempts().contains(x.key);
         };
+        for (auto& x : found.unsent)
+          if (!runs(x))
+            uploads->add(x.key, paths.log_file(x.key));
         xs.erase(std::remove_if(xs.begin(), xs.end(), runs), xs.end());
         if (xs.empty())
           return;

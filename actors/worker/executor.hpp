@@ -8,11 +8,12 @@
 #include "actors/observed.hpp"
 #include "actors/worker/executor_files.hpp"
 #include "actors/worker/executor_options.hpp"
-#include "actors/worker/last_words.hpp"
+#include "actors/worker/log_uploads.hpp"
 #include "actors/worker/task_run.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 #include "runtime/worker/manager_session.hpp"
 #include "runtime/worker/worker_step.hpp"
+#include "worker/folders/last_words.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -22,6 +23,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 
@@ -84,7 +86,8 @@ struct executor_state {
 
   void on_exit(const caf::exit_msg& x);
 
-  /// Removes output that is beyond the bounds.
+  /// Removes output that is beyond the bounds, and uploads what is left to
+  /// store.
   void prune_logs();
 
   /// Returns its name for the log.
@@ -109,9 +112,11 @@ struct executor_state {
 
   void perform(worker_actions::start_run& x);
 
-  void perform(worker_actions::launch_rank& x);
+  void perform(worker_actions::order_rank& x);
   void perform(worker_actions::stop_run& x);
   void perform(worker_actions::warn_run& x);
+
+  void perform(worker_actions::change_excludes& x);
 
   void perform(worker_actions::request_checkpoint& x);
 
@@ -188,6 +193,9 @@ struct executor_state {
   attempt_paths paths;
 
   executor_files_actor files;
+
+  /// Empty until `init`.
+  std::optional<log_uploads> uploads;
 
   /// See `retire_attempt_folders`.
   std::shared_future<void> strays_killed;

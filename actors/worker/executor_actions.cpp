@@ -4,13 +4,14 @@
 // The part of the EXECUTOR that performs actions on its own node.
 
 #include "actors/worker/executor.hpp"
-#include "actors/worker/folder_record.hpp"
 #include "actors/worker/inherited_folders.hpp"
-#include "actors/worker/kinds/sleep.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/output/output_end.hpp"
 #include "runtime/text/duration.hpp"
+#include "worker/folders/folder_record.hpp"
+#include "worker/kinds/sleep.hpp"
 
 #include <utility>
 #include <variant>
@@ -26,6 +27,7 @@ void executor_state::begin_step() {
   step.can_hand_over = options.successor->is_possible;
   step.is_restarting = options.successor->has_begun;
   step.is_disk_failing = options.disk->is_failing(commands_writer);
+  step.unsent_logs = uploads->size();
 }
 
 void executor_state::perform_actions() {
@@ -64,7 +66,6 @@ void executor_state::perform(worker_actions::start_run& x) {
   if (key.attempt > 1)
     what.strays_killed = strays_killed;
   what.output = options.output;
-  what.tells_all_output = options.tells_all_output;
   what.has_store = options.has_store;
   what.cluster = options.cluster;
   what.stuck = options.stuck;
@@ -76,9 +77,9 @@ void executor_state::perform(worker_actions::start_run& x) {
                          "the node has reached its limit of processes")}});
 }
 
-void executor_state::perform(worker_actions::launch_rank& x) {
+void executor_state::perform(worker_actions::order_rank& x) {
   if (auto* control = control_of(x.key))
-    control->launch(x.addresses);
+    control->order_rank(x.order);
 }
 
 void executor_state::perform(worker_actions::stop_run& x) {
@@ -91,6 +92,11 @@ void executor_state::perform(worker_actions::stop_run& x) {
 void executor_state::perform(worker_actions::warn_run& x) {
   if (auto* control = control_of(x.key))
     control->warn(x);
+}
+
+void executor_state::perform(worker_actions::change_excludes& x) {
+  if (auto* control = control_of(x.key))
+    control->exclude(x.files);
 }
 
 void executor_state::perform(worker_actions::request_checkpoint& x) {
@@ -143,8 +149,19 @@ run_control* executor_state::control_of(const attempt_key& key) {
 }
 
 void executor_state::on_run_event(run_event x) {
-  if (std::holds_alternative<run_ended>(x.what))
-    controls.erase(runner->current_key(x.key));
+  if (auto* ended = std::get_if<run_ended>(&x.what)) {
+    auto key = runner->current_key(x.key);
+    controls.erase(key);
+    auto attempt = runner->attempts().find(key);
+    auto has_streams = attempt != runner->attempts().end()
+                       && attempt->second.spec
+                       && attempt->second.spec->exec().separate_streams();
+    // Before the end is reported, so that a drain never seems complete early.
+    if (!ended->end.has_output()
+        || ended->end.output().size() > (has_streams ? 0 : max_output_end))
+      uploads->add(key, paths.log_file(key));
+    step.unsent_logs = uploads->size();
+  }
   runner->on_run_event(step, std::move(x));
 }
 

@@ -4,10 +4,8 @@
 #include "actors/worker/executor_files.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/worker/folder_record.hpp"
-#include "actors/worker/stable_path.hpp"
+#include "actors/worker/log_uploads.hpp"
 #include "actors/worker/task_run.hpp"
-#include "actors/worker/temporary_folder.hpp"
 #include "files/attempt_files.hpp"
 #include "files/copies/work_disk.hpp"
 #include "files/environments/environment_shelf.hpp"
@@ -17,7 +15,12 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/output_guard.hpp"
-#include "runtime/spec/task_files.hpp"
+#include "runtime/text/strings.hpp"
+#include "worker/commands/stream_index.hpp"
+#include "worker/folders/folder_record.hpp"
+#include "worker/folders/private_values.hpp"
+#include "worker/folders/stable_path.hpp"
+#include "worker/folders/temporary_folder.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -26,12 +29,10 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <fstream>
 #include <set>
 #include <string>
 #include <system_error>
-#include <tuple>
 #include <utility>
 
 namespace fs = std::filesystem;
@@ -41,6 +42,12 @@ namespace coppice {
 namespace {
 
 constexpr uint64_t max_log_part = 256 << 10;
+
+/// Returns `folder / rest` without copying each part of *folder*, for the paths
+/// that every command needs.
+fs::path path_below(const fs::path& folder, const std::string& rest) {
+  return folder.native() + (folder.has_filename() ? "/" : "") + rest;
+}
 
 /// Calls *f* with each entry of *folder*; skips what cannot be read.
 template <class F>
@@ -53,11 +60,7 @@ void for_each_entry(const fs::path& folder, F f) {
 
 /// Returns the attempt that a log file belongs to, or 0.
 uint32_t attempt_of(const fs::path& file) {
-  auto stem = file.stem().string();
-  uint32_t number = 0;
-  auto [end, bad]
-    = std::from_chars(stem.data(), stem.data() + stem.size(), number);
-  return bad == std::errc{} && end == stem.data() + stem.size() ? number : 0;
+  return parse_number<uint32_t>(file.stem().string()).value_or(0);
 }
 
 /// Returns the highest attempt that has a log file in *folder*, or 0.
@@ -95,7 +98,8 @@ void raise_mark(const fs::path& mark, int64_t at_ms) {
     set_changed(mark, at_ms);
 }
 
-kept_log describe(const attempt_key& key, const fs::path& file) {
+kept_log describe(const attempt_key& key, const fs::path& file,
+                  bool has_index) {
   // Counts the folder, too: otherwise empty output would cost nothing.
   constexpr uint64_t folder_bytes = 4'096;
   struct stat facts {};
@@ -104,7 +108,8 @@ kept_log describe(const attempt_key& key, const fs::path& file) {
   return {key, folder_bytes + static_cast<uint64_t>(blocks) * 512,
           changed_ms(file),
           blocks > 0 ? marked_user(file.parent_path(), key.task)
-                     : disk_user_of("", key.task)};
+                     : disk_user_of("", key.task),
+          is_unsent_log(facts, has_index)};
 }
 
 /// Reads up to *limit* bytes.
@@ -145,12 +150,35 @@ disk_capacity measure_disk(const attempt_paths& paths,
   return out;
 }
 
+/// Returns whether a success has left files that are not outputs. If so, leaves
+/// only those in its folder where that lets later attempts reuse the inputs.
+bool keep_unnamed_files(const fs::path& folder, const proto::TaskFiles& files,
+                        const std::shared_ptr<work_disk>& disk) {
+  auto work = folder / work_entry;
+  auto found = find_unnamed_files({{}, folder, work, {}}, files);
+  if (!found || found.value().empty())
+    return !found;
+  auto own = folder / ".coppice-left";
+  std::error_code err;
+  if (!disk || !disk->spares.is_expected(work)
+      || ::mkdir(own.c_str(), 0700) != 0)
+    return true;
+  if (move_files(found.value(), own, {})) {
+    disk->spares.take_back(work, true);
+    remove_folder(work);
+    fs::rename(own, work, err);
+  } else { // What was moved must stay within reach.
+    fs::rename(own, work / own.filename(), err);
+  }
+  return true;
+}
+
 } // namespace
 
 // -- attempt_paths ------------------------------------------------------------
 
 fs::path attempt_paths::folder(const attempt_key& x) const {
-  return work() / "attempts" / attempt_folder_name(x);
+  return path_below(work(), "attempts/" + attempt_folder_name(x));
 }
 
 fs::path attempt_paths::logs() const {
@@ -158,7 +186,8 @@ fs::path attempt_paths::logs() const {
 }
 
 fs::path attempt_paths::log_file(const attempt_key& x) const {
-  return logs() / to_string(x.task) / (std::to_string(x.attempt) + ".log");
+  return path_below(data_dir, "logs/" + to_string(x.task) + '/'
+                                + std::to_string(x.attempt) + ".log");
 }
 
 fs::path attempt_paths::removal_mark() const {
@@ -198,8 +227,8 @@ proto::Reply executor_files_state::read(const read_log& x) const {
   if (goes_on.from < goes_on.to)
     limit = std::min(limit, kept.to - kept.from);
   auto good = read_log_part(fd, kept.from, limit, *out.mutable_data());
-  if (paths.secrets)
-    paths.secrets->mask(*out.mutable_data(), fd, kept.from);
+  if (auto masks = masks_for_log(paths.secrets, paths.log_file(key)))
+    masks->mask(*out.mutable_data(), fd, kept.from);
   struct stat facts {};
   if (::fstat(fd, &facts) == 0)
     out.set_size(static_cast<uint64_t>(facts.st_size));
@@ -212,21 +241,26 @@ proto::Reply executor_files_state::read(const read_log& x) const {
   out.set_next(kept.from + out.data().size());
   out.set_complete(!runs && out.data().size() < limit
                    && goes_on.from >= goes_on.to);
+  auto file = follow_takeover(paths.log_file(key));
+  if (auto first = attempt_of(file); first != key.attempt)
+    out.set_first_attempt(first);
+  if (x.wants_streams)
+    add_streams(stream_index_of(file), runs, out);
   return reply;
 }
 
 proto::Reply executor_files_state::read(const read_attempt_folder& x) const {
   std::error_code err;
-  auto folder = real_path_of(follow_takeover(paths.folder(x.key)));
+  fs::path folder = real_path_of(follow_takeover(paths.folder(x.key)));
   if (!fs::exists(folder, err))
     folder = kept->path_of(x.key);
   if (!fs::exists(folder, err))
     return refusal(
       ec::not_found,
       "the node has no folder of attempt " + std::to_string(x.key.attempt)
-        + ": the attempt wrote only its declared outputs, or succeeded more "
-          "than a day ago, or its folder was removed because of "
-          "worker.folders_keep, worker.folders_max or a lack of disk space");
+        + ": all that the attempt wrote was stored, or its folder was removed "
+          "because of worker.folders_keep, worker.folders_max or a lack of "
+          "disk space");
   auto found = read_folder(folder, x.what);
   if (!found)
     return refusal(found.error());
@@ -247,35 +281,31 @@ void executor_files_state::release(const release_folders& xs) {
 
 void executor_files_state::release(const attempt_key& key, bool has_succeeded,
                                    const proto::TaskSpec* spec) {
-  auto folder = follow_takeover(paths.folder(key));
+  auto own = paths.folder(key);
+  auto folder = follow_takeover(own);
   auto log_file = paths.log_file(key);
   // Its output ages from now on, no matter when the attempt last wrote.
   set_changed(log_file, wall_clock_ms());
   if (struct stat log{}; ::stat(log_file.c_str(), &log) == 0 && log.st_size > 0)
     mark_user(log_file.parent_path(), paths.active->user_of(folder));
-  if (folder != paths.folder(key))
-    ::unlink(paths.folder(key).c_str());
+  if (folder.native() != own.native())
+    ::unlink(own.c_str());
   if (has_succeeded)
     recycle_temporary_folder(folder);
   else
     remove_temporary_folder(folder);
-  auto is_removed = ::rmdir(folder.c_str()) == 0; // Most are empty.
-  if (!is_removed) // The attempt may have been abandoned.
-    leave_stable_path(folder, true);
-  auto has_unnamed_files
-    = spec && !is_removed
-      && !find_unnamed_files(
-            has_files(spec->exec()) ? folder / work_entry : folder,
-            spec->exec().files(), paths.room ? paths.room->cache() : nullptr, 1)
-            .empty();
-  auto is_kept = !has_succeeded || has_unnamed_files;
+  // Most were empty, and are gone.
+  if (::rmdir(folder.c_str()) == 0 || errno == ENOENT)
+    return paths.active->remove(folder);
+  leave_stable_path(folder, true); // The attempt may have been abandoned.
+  auto is_kept
+    = !has_succeeded
+      || (spec && keep_unnamed_files(folder, spec->exec().files(), paths.room));
   if (paths.room)
     paths.room->spares.take_back(folder / work_entry, !is_kept);
-  is_removed = is_removed || ::rmdir(folder.c_str()) == 0;
-  if (!is_removed && is_kept && has_succeeded)
+  if (is_kept && has_succeeded && !spec->exec().files().outputs().empty())
     mark_as_succeeded(folder);
-  if (!is_removed)
-    is_kept ? keep(key, folder) : remove_folder(folder);
+  is_kept ? keep(key, folder) : remove_folder(folder);
   paths.active->remove(folder);
 }
 
@@ -326,11 +356,14 @@ old_logs executor_files_state::find(const find_old_logs& x) const {
     auto task = parse_task_id(folder.filename().string());
     if (!task)
       return;
-    for_each_entry(folder, [&](const fs::path& file) {
-      attempt_key key{task.value(), attempt_of(file)};
-      if (key.attempt != 0 && !running.contains(key))
-        ended.push_back(describe(key, file));
-    });
+    std::set<fs::path> files;
+    for_each_entry(folder, [&](const fs::path& file) { files.insert(file); });
+    auto has_index = std::ranges::any_of(
+      files, [&](auto& file) { return files.contains(stream_index_of(file)); });
+    for (auto& file : files)
+      if (attempt_key key{task.value(), attempt_of(file)};
+          key.attempt != 0 && !running.contains(key))
+        ended.push_back(describe(key, file, has_index));
   });
   paths.all_kept->logs.post(paths.shard, ended);
   std::set<attempt_key> beyond;
@@ -341,6 +374,8 @@ old_logs executor_files_state::find(const find_old_logs& x) const {
   std::erase_if(ended, [&](auto& log) {
     if (beyond.contains(log.key))
       out.items.push_back(log);
+    else if (log.is_unsent)
+      out.unsent.push_back(log);
     return beyond.contains(log.key);
   });
   paths.all_kept->logs.post(paths.shard, std::move(ended));
@@ -359,6 +394,8 @@ void executor_files_state::remove_some(remove_logs& x) const {
   for (; x.done < end; ++x.done) {
     auto file = paths.log_file(x.items[x.done].key);
     ::unlink(file.c_str());
+    ::unlink(stream_index_of(file).c_str());
+    remove_private_values(file);
     if (auto folder = file.parent_path();
         ::rmdir(folder.c_str()) != 0 && latest_log(folder) == 0) {
       remove_user_mark(folder);

@@ -5,11 +5,11 @@
 
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
-#include "actors/worker/disk_users.hpp"
-#include "actors/worker/kept_folders.hpp"
+#include "runtime/disk/log_bounds.hpp"
 #include "runtime/os/secret_store.hpp"
 #include "runtime/task/attempt_key.hpp"
-#include "runtime/task/log_bounds.hpp"
+#include "worker/folders/disk_users.hpp"
+#include "worker/folders/kept_folders.hpp"
 
 #include <caf/allowed_unsafe_message_type.hpp>
 #include <caf/result.hpp>
@@ -84,6 +84,7 @@ struct read_log {
   bool known_runs = false;
   uint64_t offset = 0;
   uint64_t limit = 0;
+  bool wants_streams = false;
 };
 
 /// Reads from the folder of an attempt.
@@ -117,6 +118,8 @@ struct find_old_logs {
 /// Output that is beyond the bounds, oldest first.
 struct old_logs {
   std::vector<kept_log> items;
+  /// Other output, which has yet to be offered to the store of files.
+  std::vector<kept_log> unsent{};
 };
 
 /// Removes output of attempts that have ended.

@@ -6,8 +6,9 @@
 #include "actors/messages.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "files/copies/work_disk.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/spec/kind_table.hpp"
-#include "runtime/spec/option_tables.hpp"
+#include "runtime/spec/label_rules.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <unistd.h>
@@ -32,12 +33,6 @@ std::map<std::string, proto::KindInfo> kinds_of(const executor_options& x) {
   return out;
 }
 
-std::string host_name() {
-  char buffer[256] = {};
-  ::gethostname(buffer, sizeof(buffer) - 1);
-  return buffer;
-}
-
 /// Builds the message with which the worker registers.
 proto::Hello hello_of(const executor_options& x) {
   proto::Hello out;
@@ -52,7 +47,7 @@ proto::Hello hello_of(const executor_options& x) {
     out.add_labels(label);
   out.set_slots(x.slots);
   out.set_shard(x.shard);
-  out.set_host(host_name());
+  out.set_host(own_host_name());
   out.mutable_crashes()->Add(x.crashes.begin(), x.crashes.end());
   out.set_pid(static_cast<uint64_t>(::getpid()));
   return out;
@@ -69,8 +64,8 @@ proto::Pull pull_of(const executor_options& x) {
     out.add_labels(label);
   for (auto& label : x.tools)
     out.add_labels(label);
-  for (auto& capability : worker_capabilities())
-    out.add_labels(std::string{capability.label});
+  for (auto label : builtin_labels)
+    out.add_labels(std::string{label});
   return out;
 }
 

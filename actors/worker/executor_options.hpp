@@ -6,20 +6,21 @@
 #include "actors/group_messages.hpp"
 #include "actors/node_news.hpp"
 #include "actors/worker/command_inspection.hpp"
-#include "actors/worker/disk_users.hpp"
-#include "actors/worker/handover.hpp"
 #include "actors/worker/task_run.hpp"
+#include "files/file_access.hpp"
+#include "runtime/disk/folder_bounds.hpp"
+#include "runtime/disk/log_bounds.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/health/known_cluster.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/output_guard.hpp"
 #include "runtime/os/secret_store.hpp"
-#include "runtime/task/folder_bounds.hpp"
-#include "runtime/task/log_bounds.hpp"
 #include "runtime/task/task_context.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 #include "runtime/worker/manager_session.hpp"
+#include "worker/commands/handover.hpp"
+#include "worker/folders/disk_users.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -55,6 +56,9 @@ struct executor_options {
   std::shared_ptr<slot_pool> pool;
   /// Whether its cluster has a store of files.
   bool has_store = true;
+  /// The way to that store, for logs; *store* is invalid if there is none.
+  api_actor store;
+  file_access files;
   /// Shard that it serves.
   uint32_t shard = 0;
   /// Number of its first connection. After a restart, it must not reuse any
@@ -137,8 +141,6 @@ struct executor_options {
   std::vector<std::string> tools;
   /// How much output is kept of one attempt.
   output_limits output;
-  /// Whether the managers get the end of the output of successes, too.
-  bool tells_all_output = false;
   /// See `attempt_paths`. WORKER appends the name of the shard to the folder.
   std::filesystem::path work_dir;
   secret_store_ptr secrets;

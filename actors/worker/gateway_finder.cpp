@@ -32,7 +32,7 @@ bool is_loopback_url(const std::string& x) {
 void gateway_finder_state::on_nodes(const node_news& x) {
   for (auto& row : *x.rows) {
     auto card = decode_card(row.card);
-    if (row.state == node_state::healthy && card.takes_task_tokens()
+    if (row.state == node_state::healthy && !card.api_url().empty()
         && (card.host() == options.host || !is_loopback_url(card.api_url())))
       urls[row.start.node] = card.api_url();
     else

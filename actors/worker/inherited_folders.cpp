@@ -3,16 +3,16 @@
 
 #include "actors/worker/inherited_folders.hpp"
 
-#include "actors/worker/folder_record.hpp"
-#include "actors/worker/stable_path.hpp"
-#include "actors/worker/stray_processes.hpp"
-#include "actors/worker/temporary_folder.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/task/attempt_ref.hpp"
+#include "worker/commands/stray_processes.hpp"
+#include "worker/folders/folder_record.hpp"
+#include "worker/folders/stable_path.hpp"
+#include "worker/folders/temporary_folder.hpp"
 
 #include <unistd.h>
 
@@ -28,8 +28,7 @@ namespace {
 
 /// Makes *to* a relative symlink to the folder *from*, which is next to it.
 result<> link_sibling(const fs::path& from, const fs::path& to) {
-  if (auto made = make_folders(to.parent_path()); !made)
-    return made;
+  COPPICE_TRY(make_folders(to.parent_path()));
   if (::symlink(follow_takeover(from).filename().c_str(), to.c_str()) != 0)
     return file_refusal(to, "cannot be created", errno);
   return ok();
@@ -56,8 +55,7 @@ start_killing_strays(const fs::path& attempts,
 result<> link_takeover(const attempt_paths& paths, const attempt_key& from,
                        const attempt_key& to) {
   auto old = paths.folder(from);
-  if (auto linked = link_sibling(old, paths.folder(to)); !linked)
-    return linked;
+  COPPICE_TRY(link_sibling(old, paths.folder(to)));
   if (follow_takeover(old) != old)
     ::unlink(old.c_str());
   return link_sibling(paths.log_file(from), paths.log_file(to));

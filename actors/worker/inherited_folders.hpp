@@ -4,8 +4,8 @@
 #pragma once
 
 #include "actors/worker/executor_files.hpp"
-#include "actors/worker/last_words.hpp"
 #include "runtime/worker/kept_attempt.hpp"
+#include "worker/folders/last_words.hpp"
 
 #include <future>
 #include <map>

@@ -85,8 +85,7 @@ void read_launcher_events(int fd, launch_observers& observers,
 /// @returns `system_failure` if the launcher is gone.
 result<> write_request(int socket, const proto::LaunchRequest& x) {
   std::string frame;
-  if (auto built = append_frame(frame, x); !built)
-    return built;
+  COPPICE_TRY(append_frame(frame, x));
   for (size_t done = 0; done < frame.size();) {
     auto n
       = ::send(socket, frame.data() + done, frame.size() - done, MSG_NOSIGNAL);
@@ -208,8 +207,7 @@ launcher_link(observed_pointer<launcher_link_impl, launcher_link_state> self,
 result<proto::KeptCommands> list_kept_commands(int socket) {
   proto::LaunchRequest request;
   request.mutable_list();
-  if (auto sent = write_request(socket, request); !sent)
-    return sent.error();
+  COPPICE_TRY(write_request(socket, request));
   pollfd answer{socket, POLLIN, 0};
   auto x = ::poll(&answer, 1, 30'000) != 0 ? launch_reader{socket}.next()
                                            : std::nullopt;

@@ -4,8 +4,6 @@
 #include "actors/worker/task_run.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/worker/output_watch.hpp"
-#include "actors/worker/task_run_log.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/crash_report.hpp"
 #include "runtime/os/log.hpp"
@@ -13,6 +11,8 @@
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/utf8.hpp"
+#include "worker/commands/output_watch.hpp"
+#include "worker/commands/task_run_log.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/blocking_actor.hpp>
@@ -201,7 +201,7 @@ public:
   }
 
   proto::OutputEnd last_output() const {
-    return output_.read();
+    return log_.is_open() ? output_.read() : proto::OutputEnd{};
   }
 
 private:
@@ -294,7 +294,7 @@ run_starter function_starter(caf::actor_system& sys, std::string kind,
       context.flush();
       if (end.outcome() != proto::SUCCEEDED || context.cancelled())
         context.say(run_wrote{context.last_output()});
-      else if (start.tells_all_output)
+      else
         *end.mutable_output() = context.last_output();
       context.say(run_ended{std::move(end)});
     };

@@ -49,14 +49,17 @@ public:
   ask_for_checkpoint(std::chrono::steady_clock::time_point may_wait_until)
     = 0;
 
-  /// Lets a rank that is ready launch its command.
-  virtual void launch(const proto::GangAddresses&) {}
+  /// See `worker_actions::order_rank`.
+  virtual void order_rank(const proto::RankOrder&) {}
 
   /// Warns a command of its time limit.
   virtual void warn(const worker_actions::warn_run&) {}
 
   /// Tells a command the number of the attempt that has taken it over.
   virtual void renumber(uint32_t) {}
+
+  /// Replaces the excludes of a command.
+  virtual void exclude(const proto::TaskFiles&) {}
 
   /// Returns the id of its command with the launcher; 0 if it has none.
   virtual uint64_t launch_id() const {
@@ -91,8 +94,6 @@ struct run_start : worker_actions::start_run {
   std::filesystem::path log_file;
   /// How much output is kept.
   output_limits output;
-  /// Whether a success has the end of its output.
-  bool tells_all_output = false;
   /// Only for an exclusive attempt: when it must stop by itself.
   lease_end_ptr lease;
 

@@ -10,13 +10,13 @@
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/program_options/errors.hpp>
 #include <boost/program_options/parsers.hpp>
 #include <boost/program_options/value_semantic.hpp>
 
 #include <algorithm>
-#include <charconv>
 #include <limits>
 
 namespace po = boost::program_options;
@@ -81,10 +81,8 @@ result<int64_t> arguments::number(const std::string& option, int64_t fallback,
   if (!has(option))
     return fallback;
   auto given = text(option);
-  int64_t value = 0;
-  auto* end = given.data() + given.size();
-  auto [stop, code] = std::from_chars(given.data(), end, value);
-  if (code != std::errc{} || stop != end || value < least || value > most) {
+  auto value = parse_number<int64_t>(given);
+  if (!value || *value < least || *value > most) {
     auto range
       = most == std::numeric_limits<int64_t>::max()
           ? "at least " + std::to_string(least)
@@ -92,7 +90,7 @@ result<int64_t> arguments::number(const std::string& option, int64_t fallback,
     return usage_error("--" + option + ": " + quote(given)
                        + " is not a whole number " + range);
   }
-  return value;
+  return *value;
 }
 
 result<std::optional<std::chrono::milliseconds>>
@@ -166,8 +164,7 @@ result<std::vector<std::string>> task_ids(const arguments& x, size_t least) {
   if (x.words.size() < least)
     return usage_error("a task id is missing");
   for (auto& word : x.words)
-    if (auto okay = expect_task_id(word); !okay)
-      return okay.error();
+    COPPICE_TRY(expect_task_id(word));
   return x.words;
 }
 

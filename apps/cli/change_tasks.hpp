@@ -63,9 +63,7 @@ exit_code change_tasks(context& ctx, const task_change<Item>& what,
   for (auto& some : in_batches(ids, max_request_tasks)) {
     auto request = what.request;
     what.ids(request).Add(some.begin(), some.end());
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     if (!print_changes(ctx, what, reply, json))
       code = exit_code::refused;
   }
@@ -75,11 +73,9 @@ exit_code change_tasks(context& ctx, const task_change<Item>& what,
 /// Parses the arguments of such a command.
 template <class Item>
 result<action> prepare_change(const arguments& args, task_change<Item> what) {
-  auto ids = task_ids(args, 1);
-  if (!ids)
-    return ids.error();
+  auto ids = COPPICE_TRY(task_ids(args, 1));
   return with_tasks_to_change(
-    ids.value(),
+    ids,
     [what, json = args.has("json")](context& ctx, auto& found) {
       return change_tasks(ctx, what, found, json);
     },

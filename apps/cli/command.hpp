@@ -5,7 +5,6 @@
 
 #include "apps/cli/arguments.hpp"
 #include "apps/client/client.hpp"
-#include "planning/format_needs.hpp"
 #include "runtime/error.hpp"
 
 #include <functional>
@@ -27,6 +26,11 @@ enum class exit_code : int {
   /// The cluster refused the request.
   refused = 4,
 };
+
+/// A value, or the code with which the command should exit. The reason for a
+/// failure has already been printed.
+template <class T = void>
+using cli_result = boost::outcome_v2::basic_result<T, exit_code, result_policy>;
 
 /// Help text of the option `--stale`.
 inline constexpr auto stale_help
@@ -61,21 +65,14 @@ public:
   client& cluster();
 
   /// Sends a request to the cluster. If there is no answer or it is a refusal,
-  /// prints the reason and sets *code*.
-  /// @returns Whether *reply* is set.
-  bool ask(proto::Request request, proto::Reply& reply, exit_code& code);
+  /// prints the reason and fails.
+  cli_result<proto::Reply> ask(proto::Request request);
 
   /// Like `ask`, for an answer that has already arrived.
-  bool take_reply(result<proto::Reply> answer, proto::Reply& reply,
-                  exit_code& code);
+  cli_result<proto::Reply> take_reply(result<proto::Reply> answer);
 
-  /// Checks that the cluster has a table format, as `ask` does: older managers
-  /// ignore the fields that they do not know.
-  bool expect_format(format_need need, exit_code& code);
-
-  /// Returns the cluster's table format, which it asks for only if it is not
-  /// known to be at least *wanted*. Fails as `ask` does.
-  std::optional<uint32_t> find_format(uint32_t wanted, exit_code& code);
+  /// Returns the format of the cluster's tables. Fails as `ask` does.
+  cli_result<uint32_t> find_format();
 
   /// Reports that nobody answered, and what can be done.
   /// @returns `exit_code::no_cluster`.
@@ -95,9 +92,6 @@ public:
 private:
   client_options how_;
   std::unique_ptr<client> client_;
-
-  /// The cluster has at least this format.
-  uint32_t known_format_ = 0;
 };
 
 /// A parsed command line, ready to run.

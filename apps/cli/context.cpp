@@ -4,10 +4,8 @@
 #include "apps/cli/command.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/text/duration.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <chrono>
-#include <thread>
 
 namespace coppice {
 
@@ -50,56 +48,25 @@ client& context::cluster() {
   return *client_;
 }
 
-bool context::ask(proto::Request request, proto::Reply& reply,
-                  exit_code& code) {
-  return take_reply(cluster().ask(std::move(request)), reply, code);
+cli_result<proto::Reply> context::ask(proto::Request request) {
+  return take_reply(cluster().ask(std::move(request)));
 }
 
-bool context::take_reply(result<proto::Reply> answer, proto::Reply& reply,
-                         exit_code& code) {
-  if (!answer) {
-    code = complain_of_silence(answer.error());
-    return false;
-  }
+cli_result<proto::Reply> context::take_reply(result<proto::Reply> answer) {
+  if (!answer)
+    return complain_of_silence(answer.error());
   if (answer.value().has_error()) {
     complain(answer.value().error().message());
-    code = exit_code::refused;
-    return false;
+    return exit_code::refused;
   }
-  reply = std::move(answer.value());
-  return true;
+  return std::move(answer.value());
 }
 
-std::optional<uint32_t> context::find_format(uint32_t wanted, exit_code& code) {
-  if (wanted <= known_format_)
-    return known_format_;
+cli_result<uint32_t> context::find_format() {
   proto::Request request;
   request.mutable_managers();
-  proto::Reply reply;
-  // A new cluster has the first format for a moment.
-  for (auto tries = 50; tries > 0; --tries) {
-    if (!ask(request, reply, code))
-      return std::nullopt;
-    if (reply.managers().format() != first_tables_format)
-      break;
-    std::this_thread::sleep_for(std::chrono::milliseconds{100});
-  }
-  known_format_ = reply.managers().format();
-  return known_format_;
-}
-
-bool context::expect_format(format_need need, exit_code& code) {
-  // Managers that are older than this format do not report theirs.
-  if (need.format < scripts_format)
-    return true;
-  if (auto format = find_format(need.format, code);
-      !format || *format >= need.format)
-    return format.has_value();
-  complain(std::string{"the cluster does not support "} + need.what
-           + " yet: all managers must run this version for "
-             "cluster.upgrade_after (1 hour) first");
-  code = exit_code::refused;
-  return false;
+  auto reply = COPPICE_TRY(ask(std::move(request)));
+  return reply.managers().format();
 }
 
 void context::note_age(const proto::Reply& reply) {

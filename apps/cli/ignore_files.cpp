@@ -11,10 +11,10 @@ namespace coppice {
 
 result<> read_ignore_file(const std::filesystem::path& file,
                           ignore_rules& out) {
-  auto bytes = read_user_input(file, size_t{1} << 20);
-  if (!bytes)
-    return usage_error(bytes.error().message);
-  auto non_utf8_line = out.add(bytes.value());
+  auto text = read_user_input(file, size_t{1} << 20);
+  if (!text)
+    return usage_error(text.error().message);
+  auto non_utf8_line = out.add(text.value());
   if (out.size() > 10'000) {
     out = {};
     return usage_error(in_quotes(file.string())
@@ -43,6 +43,16 @@ std::optional<bool> ignore_files::decide(const file_source& x, bool is_folder) {
   return std::nullopt;
 }
 
+bool ignore_files::covers(file_source x) {
+  while (!x.name.empty()) {
+    x = source_above(x);
+    rules_in(x);
+    if (folders_with_file_.contains(x.name))
+      return true;
+  }
+  return false;
+}
+
 const ignore_rules& ignore_files::rules_in(const file_source& folder) {
   auto [i, is_new] = by_folder_.try_emplace(folder.name);
   if (!is_new)
@@ -51,7 +61,7 @@ const ignore_rules& ignore_files::rules_in(const file_source& folder) {
   std::error_code ignored;
   if (!exists(symlink_status(file, ignored)))
     return i->second;
-  has_found_file_ = true;
+  folders_with_file_.insert(folder.name);
   auto read
     = is_regular_file(file, ignored)
         ? read_ignore_file(file, i->second)

@@ -7,6 +7,7 @@
 #include "runtime/files/ignore_rules.hpp"
 
 #include <map>
+#include <set>
 
 namespace coppice {
 
@@ -30,10 +31,8 @@ public:
   /// Does not check whether a parent folder is ignored.
   std::optional<bool> decide(const file_source& x, bool is_folder);
 
-  /// Returns whether an ignore file was found, even an empty one.
-  bool has_found() const {
-    return has_found_file_;
-  }
+  /// Returns whether a folder above *x* has an ignore file, even an empty one.
+  bool covers(file_source x);
 
   /// Returns the first error from reading an ignore file, if any.
   const result<>& okay() const {
@@ -47,7 +46,7 @@ private:
   std::filesystem::path base_;
   std::vector<const ignore_rules*> others_;
   std::map<std::string, ignore_rules> by_folder_;
-  bool has_found_file_ = false;
+  std::set<std::string> folders_with_file_;
   /// The first error in reading an ignore file, if any.
   result<> okay_ = ok();
 };

@@ -4,7 +4,7 @@
 #include "apps/cli/input_scan.hpp"
 
 #include "apps/cli/arguments.hpp"
-#include "apps/cli/git_listing.hpp"
+#include "apps/cli/gitignored_files.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/text/spelling.hpp"
@@ -74,25 +74,31 @@ result<file_scan> scan_input(const std::string& path,
       "there is no such file or folder"
       + (base == "." ? "" : " in " + in_quotes(base.string())));
   ignore_files own{".coppiceignore", base, std::move(listed)};
-  ignore_files git{".gitignore", base};
-  git_listing listing;
-  // The patterns also apply outside of repositories, and in encodings that git
-  // does not read.
-  auto is_gitignored = [&](const file_source& x, bool is_folder) {
-    return listing.decide(x.from).value_or(git.decide(x, is_folder) == true);
-  };
-  std::set<std::string> gitignored_names;
+  // The current folder's patterns must not refuse an input from elsewhere.
+  gitignored_files git{of.gitignore() || stays_inside(path)
+                         ? base
+                         : plain_path_of(sources.front()).parent_path(),
+                       sources};
+  std::set<std::string> refused;
   auto has_ignored = false;
+  auto is_ignored = [&](const file_source& x, bool is_folder) {
+    if (auto decision = own.decide(x, is_folder))
+      return *decision;
+    if (of.has_gitignore())
+      return of.gitignore() && git.contains(x, is_folder);
+    if (!git.contains(x, is_folder) || git.contains_all_sources())
+      return false;
+    if (git.is_in_cache(x))
+      return true;
+    if (own.covers(x))
+      return false;
+    refused.insert(in_quotes(x.name));
+    return true;
+  };
   rules.ignores = [&](const file_source& x, bool is_folder) {
-    auto is_ignored = own.decide(x, is_folder);
-    if (!is_ignored && (of.gitignore() || !own.has_found())
-        && is_gitignored(x, is_folder)) {
-      is_ignored = of.gitignore();
-      if (!of.gitignore())
-        gitignored_names.insert(in_quotes(x.name));
-    }
-    has_ignored |= is_ignored == true;
-    return is_ignored == true;
+    auto out = is_ignored(x, is_folder);
+    has_ignored |= out;
+    return out;
   };
   std::erase_if(sources, [&](auto& x) {
     return !find_matched_folder(x, path, [&](auto& y) {
@@ -104,20 +110,20 @@ result<file_scan> scan_input(const std::string& path,
     return own.okay() ? out.error() : own.okay().error();
   if (of.gitignore() && !git.okay())
     return git.okay().error();
+  if (!refused.empty())
+    return usage_error(
+      "git ignores " + some_names({refused.begin(), refused.end()})
+      + "; leave such files out with --gitignore, or send them with "
+        "--no-gitignore (in a definition, write gitignore = true or false); or "
+        "list all that must stay here in a .coppiceignore");
   auto& scan_warnings = out.value().warnings;
   shorten_warnings(scan_warnings);
   warn_of_excluded_matches(path, sources, of, scan_warnings);
-  if (of.gitignore() && !listing.failed_folder().empty())
+  if (of.gitignore() && !git.failed_folder().empty())
     scan_warnings.push_back(
-      "git cannot run in " + in_quotes(listing.failed_folder())
+      "git cannot run in " + in_quotes(git.failed_folder())
       + " (try 'git status' there), so only the .gitignore files from the "
         "current folder down apply");
-  if (!own.has_found() && !gitignored_names.empty())
-    scan_warnings.push_back(
-      "the input " + in_quotes(path) + " has files that .gitignore names: "
-      + some_names({gitignored_names.begin(), gitignored_names.end()})
-      + "; leave them out with --gitignore, or list what to leave out in a "
-        ".coppiceignore, which may be empty");
   if (has_ignored && std::ranges::all_of(out.value().files, [](auto& x) {
         return x.entry.kind() == proto::FileEntry::FOLDER;
       }))

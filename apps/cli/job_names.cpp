@@ -5,14 +5,18 @@
 
 #include "apps/cli/task_pages.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/names/name_finder.hpp"
 #include "runtime/names/named_request.hpp"
 #include "runtime/output/last_run_finder.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
+#include <thread>
 
 namespace coppice {
 
@@ -20,10 +24,10 @@ namespace {
 
 using resolved_name = proto::ResolveReply::Item;
 
-/// Returns an item for each of *names*, unless it sets *code*.
-std::vector<resolved_name> look_up_names(context& ctx, proto::Request request,
-                                         const std::vector<std::string>& names,
-                                         exit_code& code) {
+/// Returns an item for each of *names*.
+cli_result<std::vector<resolved_name>>
+look_up_names(context& ctx, proto::Request request,
+              const std::vector<std::string>& names) {
   std::vector<resolved_name> out;
   for (auto& some : in_batches(names, max_request_tasks)) {
     request.mutable_resolve()->mutable_names()->Assign(some.begin(),
@@ -35,12 +39,24 @@ std::vector<resolved_name> look_up_names(context& ctx, proto::Request request,
         last = answer;
       else if (auto whole = steps.on_reply(answer.value()))
         last = *whole;
-    proto::Reply reply;
-    if (!ctx.take_reply(std::move(*last), reply, code))
-      return {};
+    auto reply = COPPICE_TRY(ctx.take_reply(std::move(*last)));
     std::ranges::copy(reply.resolve().items(), std::back_inserter(out));
   }
   return out;
+}
+
+/// Waits until *path* leads to a task, or never will.
+exit_code await_path(context& ctx, const std::string& path) {
+  constexpr auto interval = std::chrono::milliseconds{250};
+  const client::long_wait wait{ctx.cluster()};
+  for (auto is_first = true;; is_first = false) {
+    auto found = COPPICE_TRY(look_up_names(ctx, {}, {path}));
+    if (!found[0].is_early())
+      return exit_code::success;
+    if (is_first)
+      ctx.complain("waiting: " + found[0].error().message());
+    std::this_thread::sleep_for(interval);
+  }
 }
 
 /// Prints the remark or the error of *x*.
@@ -50,9 +66,8 @@ exit_code report_name(context& ctx, const resolved_name& x) {
   if (!x.has_error())
     return exit_code::success;
   ctx.complain(x.error().message());
-  return static_cast<ec>(x.error().code()) == ec::invalid_argument
-           ? exit_code::usage
-           : exit_code::refused;
+  return code_of(x.error()) == ec::invalid_argument ? exit_code::usage
+                                                    : exit_code::refused;
 }
 
 /// Replaces the names among *xs* with ids.
@@ -64,8 +79,8 @@ exit_code replace_names(context& ctx, std::vector<std::string>& xs,
   proto::Request request;
   request.mutable_resolve()->set_choice(choice);
   request.set_stale(stale);
+  auto found = COPPICE_TRY(look_up_names(ctx, request, names));
   auto code = exit_code::success;
-  auto found = look_up_names(ctx, request, names, code);
   for (auto next = found.begin(); auto& x : xs)
     if (code == exit_code::success && is_name(x)) {
       code = report_name(ctx, *next);
@@ -86,34 +101,42 @@ action with_resolved_ids(std::vector<std::string> paths, task_action f,
 
 } // namespace
 
-bool list_parts(context& ctx, const std::string& of,
-                std::vector<proto::Task>& out, exit_code& code) {
+cli_result<std::vector<proto::Task>> list_parts(context& ctx,
+                                                const std::string& of) {
   proto::Request request;
   request.mutable_list()->set_of(of);
-  proto::Reply reply;
-  if (!find_tasks(ctx, std::move(request), SIZE_MAX, reply, code))
-    return false;
+  auto reply = COPPICE_TRY(find_tasks(ctx, std::move(request), SIZE_MAX));
+  std::vector<proto::Task> out;
   std::ranges::move(*reply.mutable_list()->mutable_tasks(),
                     std::back_inserter(out));
-  return true;
+  return out;
 }
 
-exit_code resolve_task_name(context& ctx, std::string& path) {
+exit_code resolve_task_name(context& ctx, std::string& path, bool waits) {
+  if (begins_with_id(path))
+    return exit_code::success;
+  auto found = COPPICE_TRY(look_up_names(ctx, {}, {path}));
+  if (waits && found[0].is_early() && !found[0].is_flow()) {
+    auto code = await_path(ctx, path);
+    return code == exit_code::success ? resolve_task_name(ctx, path, false)
+                                      : code;
+  }
   auto code = exit_code::success;
-  if (!begins_with_id(path))
-    for (auto& x : look_up_names(ctx, {}, {path}, code))
-      if (!x.is_flow()) {
-        code = report_name(ctx, x);
-        path = x.id();
-      }
+  for (auto& x : found)
+    if (!x.is_flow()) {
+      code = report_name(ctx, x);
+      path = x.id();
+    }
   return code;
 }
 
 bool is_task_name(context& ctx, const std::string& text) {
-  auto ignored = exit_code::success;
-  return check_task_name(text)
-         && std::ranges::any_of(look_up_names(ctx, {}, {text}, ignored),
-                                [](auto& x) { return !x.has_error(); });
+  if (!check_task_name(text))
+    return false;
+  auto found = look_up_names(ctx, {}, {text});
+  return found && std::ranges::any_of(found.value(), [](auto& x) {
+           return !x.has_error();
+         });
 }
 
 exit_code resolve_dependencies(context& ctx, proto::TaskSpec& x) {
@@ -129,6 +152,17 @@ exit_code resolve_dependencies(context& ctx, proto::TaskSpec& x) {
 action with_tasks_to_change(std::vector<std::string> paths, task_action f,
                             task_choice choice) {
   return with_resolved_ids(std::move(paths), std::move(f), choice, false);
+}
+
+action with_awaited_tasks(std::vector<std::string> paths, task_action f) {
+  return [paths, rest = with_tasks(paths, std::move(f))](context& ctx) {
+    for (auto& path : paths)
+      if (auto code
+          = path.contains('/') ? await_path(ctx, path) : exit_code::success;
+          code != exit_code::success)
+        return code;
+    return rest(ctx);
+  };
 }
 
 action with_tasks(std::vector<std::string> paths, task_action f, bool stale) {

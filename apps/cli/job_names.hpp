@@ -22,6 +22,10 @@ using task_action
 action with_tasks(std::vector<std::string> paths, task_action f,
                   bool stale = false);
 
+/// Like `with_tasks`, but first waits for the jobs and pieces that do not exist
+/// yet.
+action with_awaited_tasks(std::vector<std::string> paths, task_action f);
+
 using task_choice = proto::ResolveRequest::Choice;
 
 /// Like `with_tasks`, but a name that several tasks have means the only one
@@ -38,11 +42,11 @@ exit_code resolve_dependencies(context& ctx, proto::TaskSpec& x);
 
 /// Replaces the name of a user's task at the start of *path* with its id.
 /// Leaves ids, flows and triggers as they are.
-exit_code resolve_task_name(context& ctx, std::string& path);
+/// @param waits As `with_awaited_tasks` does.
+exit_code resolve_task_name(context& ctx, std::string& path, bool waits);
 
 /// Lists all jobs of a run, or all pieces of a distributed job.
-/// @returns Whether *out* is complete; if not, *code* is set.
-bool list_parts(context& ctx, const std::string& of,
-                std::vector<proto::Task>& out, exit_code& code);
+cli_result<std::vector<proto::Task>> list_parts(context& ctx,
+                                                const std::string& of);
 
 } // namespace coppice

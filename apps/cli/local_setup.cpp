@@ -3,12 +3,12 @@
 
 #include "apps/cli/local_setup.hpp"
 
+#include "apps/cli/arguments.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/user_input.hpp"
 #include "config/environments/setup_file.hpp"
 #include "runtime/spec/environment.hpp"
-#include "runtime/text/text_decoder.hpp"
-#include "storage/tables/formats.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <algorithm>
 
@@ -20,7 +20,7 @@ result<std::string> read_setup_text(const std::filesystem::path& file) {
   auto text = read_user_input(file, size_t{16} << 20);
   if (!text)
     return error{text.error().code, "setup: " + text.error().message};
-  return decode_lines(text.value());
+  return convert_old_line_ends(text.value());
 }
 
 /// Adds the files next to a uv.lock that uv also reads to the inputs of *x*.
@@ -63,21 +63,15 @@ result<std::string> read_local_setup(const proto::Environment& x,
   return okay ? text : okay.error();
 }
 
-bool complete_setup(context& ctx, proto::Environment& x,
-                    const std::filesystem::path& base, exit_code& code) {
+void complete_setup(proto::Environment& x, const std::filesystem::path& base) {
   auto text = read_local_setup(x, base);
   if (!text || text.value().empty())
-    return true;
+    return;
   const std::string tool{tool_by_content(x, text.value())};
   if (tool == "uv")
     add_uv_project(x, base);
-  if (tool == tool_for(x))
-    return true;
-  // An older cluster has no `tool` field, and chooses workers by the file name.
-  auto format = ctx.find_format(members_format, code);
-  if (format >= members_format)
+  if (tool != tool_for(x))
     x.mutable_setup()->set_tool(tool);
-  return format.has_value();
 }
 
 } // namespace coppice

@@ -5,7 +5,8 @@
 
 // Checks a task's setup file or image archive on the client's machine.
 
-#include "apps/cli/command.hpp"
+#include "proto/task.pb.h"
+#include "runtime/error.hpp"
 
 #include <filesystem>
 #include <string>
@@ -20,8 +21,6 @@ result<std::string> read_local_setup(const proto::Environment& x,
 
 /// Adds to *x* what its setup file implies: the project files of a uv.lock, and
 /// the tool if the content needs a different one than the file name suggests.
-/// @returns False if the cluster cannot be queried; then *code* is set.
-bool complete_setup(context& ctx, proto::Environment& x,
-                    const std::filesystem::path& base, exit_code& code);
+void complete_setup(proto::Environment& x, const std::filesystem::path& base);
 
 } // namespace coppice

@@ -4,8 +4,8 @@
 #include "apps/cli/other_programs.hpp"
 
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/strings.hpp"
 
-#include <boost/algorithm/string/join.hpp>
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/mman.h>
@@ -37,8 +37,7 @@ bool spawn_and_wait(std::vector<std::string>& words,
 result<> run_to_success(std::vector<std::string> words) {
   if (spawn_and_wait(words, nullptr))
     return ok();
-  return error{ec::system_failure,
-               "'" + boost::algorithm::join(words, " ") + "' has failed"};
+  return error{ec::system_failure, "'" + join(words, " ") + "' has failed"};
 }
 
 std::optional<std::string> output_of_program(std::vector<std::string> words) {

@@ -10,8 +10,9 @@
 
 namespace coppice {
 
-bool find_tasks(context& ctx, proto::Request request, size_t limit,
-                proto::Reply& out, exit_code& code) {
+cli_result<proto::Reply> find_tasks(context& ctx, proto::Request request,
+                                    size_t limit) {
+  proto::Reply out;
   google::protobuf::RepeatedPtrField<proto::Task> found;
   auto& list = *request.mutable_list();
   auto missing = [&] {
@@ -20,17 +21,14 @@ bool find_tasks(context& ctx, proto::Request request, size_t limit,
   do {
     list.set_limit(
       static_cast<uint32_t>(std::min<size_t>(missing(), max_page_tasks)));
-    if (!ctx.ask(request, out, code))
-      return false;
-    // An older manager ignores the name filter, so apply it here too.
+    out = COPPICE_TRY(ctx.ask(request));
     for (auto& x : *out.mutable_list()->mutable_tasks())
-      if (list.name().empty() || list.name() == x.name())
-        *found.Add() = std::move(x);
+      *found.Add() = std::move(x);
     list.set_after(out.list().next());
     list.set_after_ms(out.list().next_ms());
   } while (!list.after().empty() && missing() > 0);
   out.mutable_list()->mutable_tasks()->Swap(&found);
-  return true;
+  return out;
 }
 
 proto::Request unfinished_tasks() {

@@ -9,10 +9,9 @@ namespace coppice {
 
 /// Requests pages until it has *limit* tasks or the list ends. A manager scans
 /// a limited number of rows per request, so a page may be empty.
-/// @param out Gets the tasks, and the other fields of the last page.
-/// @returns Whether *out* is set; if not, *code* is.
-bool find_tasks(context& ctx, proto::Request request, size_t limit,
-                proto::Reply& out, exit_code& code);
+/// @returns The tasks, and the other fields of the last page.
+cli_result<proto::Reply> find_tasks(context& ctx, proto::Request request,
+                                    size_t limit);
 
 /// Returns a request for all tasks that have not ended.
 proto::Request unfinished_tasks();

@@ -5,6 +5,7 @@
 
 #include "runtime/link/bulk_messages.hpp"
 #include "runtime/text/message_text.hpp"
+#include "tls/handshake_errors.hpp"
 #include "tls/session.hpp"
 
 #include <caf/atom.hpp>
@@ -111,16 +112,13 @@ result<> basp_codec::send(uint64_t number, const proto::Request& x, time now) {
 result<> basp_codec::receive(std::string_view bytes, time now,
                              std::vector<answer>& out) {
   if (!std::exchange(has_received_, true) && bytes.starts_with(tls::alert_byte))
-    return error{ec::protocol_violation,
-                 "it accepts only TLS, and there is no credential here; ask "
-                 "for an invitation ('coppice tls invite')"};
+    return error{ec::protocol_violation, tls::explain_refusal(bytes)};
   input_ += bytes;
   std::string_view rest = input_;
   for (auto n = link_.wanted(); n <= rest.size(); n = link_.wanted()) {
     auto frame = link_.receive(rest.substr(0, n), output_, now);
     rest.remove_prefix(n);
-    if (auto okay = frame.empty() ? ok() : on_frame(frame, out); !okay)
-      return okay;
+    COPPICE_TRY(frame.empty() ? ok() : on_frame(frame, out));
   }
   input_.erase(0, input_.size() - rest.size());
   return ok();

@@ -3,10 +3,15 @@
 
 #include "apps/client/client.hpp"
 
+#include "actors/replies.hpp"
 #include "apps/client/client_dial.hpp"
 #include "apps/client/profile.hpp"
 #include "config/node/values.hpp"
+#include "planning/format_needs.hpp"
+#include "runtime/os/endpoints.hpp"
+#include "runtime/release.hpp"
 #include "runtime/request/request_copies.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <pwd.h>
 #include <unistd.h>
@@ -59,10 +64,10 @@ std::optional<error> passing_problem(const result<proto::Reply>& x,
   return passing_refusal(x.value(), request);
 }
 
-std::string own_host_name() {
-  char host[256] = {};
-  ::gethostname(host, sizeof(host) - 1);
-  return host;
+std::future<result<proto::Reply>> ready_answer(result<proto::Reply> x) {
+  std::promise<result<proto::Reply>> answer;
+  answer.set_value(std::move(x));
+  return answer.get_future();
 }
 
 } // namespace
@@ -82,6 +87,9 @@ public:
 
   /// It was sent at least once.
   bool sent = false;
+
+  /// The answer, if the request must not be sent.
+  std::optional<result<proto::Reply>> rejection;
 
   /// The answer to the latest transmission, until it is taken.
   std::optional<std::future<result<proto::Reply>>> answer;
@@ -145,7 +153,44 @@ struct client::impl {
     connected = false;
   }
 
+  /// Sends a request on the current connection, and waits for the answer.
+  result<proto::Reply> ask_once(const proto::Request& x) {
+    auto answer = link->send(x);
+    if (arrived(answer, clock::now() + options.answer))
+      return answer.get();
+    return error{ec::unreachable,
+                 "the node at " + to_string(target) + " does not answer"};
+  }
+
+  /// Checks before the first change that the manager is of a supported release:
+  /// any other would silently ignore fields. It may still be read and stopped,
+  /// which its upgrade needs.
+  result<> check_release(const proto::Request& x) {
+    if (is_release_checked || changes_nothing(x) || x.has_stop()
+        || x.has_stop_node() || is_supported_release(link->node_version))
+      return ok();
+    // A stale read needs no leader. Supported managers mark its answer as
+    // incomplete, which tells them apart while their tables await the raise.
+    proto::Request request;
+    request.mutable_managers();
+    request.set_stale(true);
+    auto reply = COPPICE_TRY(ask_once(request));
+    if (reply.has_managers() && !reply.has_incomplete()
+        && reply.managers().format() < oldest_served_format)
+      return error{ec::protocol_violation,
+                   "the manager at " + to_string(target)
+                     + " runs a version before "
+                     + std::string{oldest_supported_release}
+                     + ", which this client does not support: upgrade it"};
+    is_release_checked = true;
+    return ok();
+  }
+
   void send(call& x) {
+    if (auto okay = check_release(x.request); !okay) {
+      x.answer = ready_answer(okay.error());
+      return;
+    }
     number_copy(x.request);
     if (announced && link->is_secure()) {
       auto& known = *x.request.mutable_known_addresses();
@@ -201,11 +246,7 @@ struct client::impl {
       return ok();
     proto::Request request;
     request.mutable_get()->add_ids(awaited->first);
-    auto answer = link->send(request);
-    auto reply = arrived(answer, clock::now() + options.answer)
-                   ? answer.get()
-                   : error{ec::unreachable, "the node at " + to_string(target)
-                                              + " does not answer"};
+    auto reply = ask_once(request);
     if (auto problem
         = reply ? passing_refusal(reply.value(), request) : reply.error())
       return error{ec::unreachable, problem->message};
@@ -253,6 +294,8 @@ struct client::impl {
       return reply.error();
     }
     note_awaited(reply.value());
+    if (x.request.managers().of_group().empty())
+      min_format = std::max(min_format, reply.value().managers().format());
     if (reply.value().has_addresses())
       note_addresses(reply.value().addresses());
     if (auto problem = passing_problem(reply, x.request))
@@ -301,6 +344,9 @@ struct client::impl {
   /// Somebody has answered at least once.
   bool answered = false;
   bool connected = false;
+  bool is_release_checked = false;
+  /// The cluster has at least this format.
+  uint32_t min_format = 0;
   std::unique_ptr<client_link> link;
 };
 
@@ -353,13 +399,32 @@ result<> client::connect() {
   }
 }
 
+std::optional<result<proto::Reply>>
+client::check_format(const proto::Request& x) {
+  auto need = format_needed_by(x);
+  if (need.format <= impl_->min_format)
+    return std::nullopt;
+  proto::Request request;
+  request.mutable_managers();
+  if (auto reply = ask(std::move(request)); !reply || reply.value().has_error())
+    return reply;
+  if (need.format <= impl_->min_format)
+    return std::nullopt;
+  return refusal(ec::conflict,
+                 std::string{"the cluster does not support "} + need.what
+                   + " yet: all managers must run this version for "
+                     "cluster.upgrade_after (1 hour) first");
+}
+
 client::call_ptr client::begin(proto::Request request) {
   auto x = std::make_shared<call>();
+  request.set_client_version(COPPICE_VERSION);
   request.set_by(impl_->options.by);
   request.set_task_token(impl_->options.task_token);
   x->wants_addresses = request.has_known_addresses();
   x->request = std::move(request);
-  if (impl_->connected)
+  x->rejection = check_format(x->request);
+  if (impl_->connected && !x->rejection)
     impl_->send(*x);
   return x;
 }
@@ -378,6 +443,8 @@ result<proto::Reply> client::ask(proto::Request request) {
 }
 
 result<proto::Reply> client::finish(const call_ptr& x) {
+  if (x->rejection)
+    return *x->rejection;
   auto& self = *impl_;
   std::optional<time_point> deadline;
   auto may_elect = !self.options.others.empty();

@@ -63,6 +63,9 @@ struct client_options {
 
   /// Whether to add the managers that the cluster announces to *others*.
   bool adds_managers = false;
+
+  /// Whether the user has named the addresses.
+  bool is_named = false;
 };
 
 /// Sends requests to a manager, and turns to another one if that finds no
@@ -70,6 +73,7 @@ struct client_options {
 ///
 /// Retries a request if the connection is lost, or if the node does not lead or
 /// is overloaded, unless a repetition could do harm: see `is_repeatable`.
+/// Sends no change that the managers would understand only in part.
 /// Keeps the addresses in the profile beside its credential up to date.
 class client {
 public:
@@ -116,7 +120,8 @@ public:
   /// Sends a request and waits for the answer. A long poll can be repeated at
   /// once, even if the manager does not hold it: see `pause_after`.
   /// @returns The answer, which may be a refusal; `unreachable` if nobody
-  ///          answers, `protocol_violation` if the peer is no manager,
+  ///          answers, `protocol_violation` if the peer is no manager, or of
+  ///          an unsupported release,
   ///          `deadline_exceeded` if the node is alive but did not answer.
   result<proto::Reply> ask(proto::Request request);
 
@@ -139,6 +144,10 @@ public:
 
 private:
   struct impl;
+
+  /// Returns the answer to *x* if the cluster's format does not allow it yet,
+  /// or cannot be read.
+  std::optional<result<proto::Reply>> check_format(const proto::Request& x);
 
   std::unique_ptr<impl> impl_;
 };

@@ -37,8 +37,7 @@ load_client_credential(const std::filesystem::path& file) {
 result<tls::credential>
 renew_client_credential(client_link& link, const tls::credential& own,
                         const std::filesystem::path& file) {
-  if (auto ready = tls::prepare_private_file(file); !ready)
-    return ready.error();
+  COPPICE_TRY(tls::prepare_private_file(file));
   tls::renewal renewal{own, {}};
   proto::Request request;
   *request.mutable_renew() = renewal.request();
@@ -49,10 +48,9 @@ renew_client_credential(client_link& link, const tls::credential& own,
   if (!reply || reply.value().has_error())
     return error{ec::unreachable, reply ? reply.value().error().message()
                                         : reply.error().message};
-  auto next = renewal.finish(reply.value().renew().grant());
-  auto saved
-    = next ? tls::save_private_file(file, to_pem(next.value())) : next.error();
-  return saved ? next : saved.error();
+  auto next = COPPICE_TRY(renewal.finish(reply.value().renew().grant()));
+  COPPICE_TRY(tls::save_private_file(file, to_pem(next)));
+  return next;
 }
 
 } // namespace coppice

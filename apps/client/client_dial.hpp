@@ -21,7 +21,8 @@ struct dial_timeouts {
 
 /// Connects over TLS with the client's credential, and renews the credential if
 /// it is due. Without a credential, connects through the node's local socket if
-/// it has one, and otherwise with BASP.
+/// it has one, and otherwise with BASP. Without TLS, the node must pass
+/// `check_dialled_account`, unless a user without a credential has named it.
 /// @returns `unreachable` if another try may work.
 result<std::unique_ptr<client_link>> dial_node(const client_options& options,
                                                const host_port& target,

@@ -41,11 +41,9 @@ client_link::open(tls::link line, std::unique_ptr<link_codec> codec,
   std::unique_ptr<client_link> out{
     new client_link{std::move(line), std::move(codec), std::move(address)}};
   while (!out->codec_->is_ready()) {
-    if (auto sent = out->write(); !sent)
-      return sent.error();
+    COPPICE_TRY(out->write());
     out->await_work();
-    if (auto received = out->read(); !received)
-      return received.error();
+    COPPICE_TRY(out->read());
     if (!out->codec_->is_ready() && tls::deadline::clock::now() >= end)
       return error{ec::unreachable,
                    "something is listening there, but does not answer"};

@@ -41,6 +41,9 @@ public:
     return line_.io.is_secure();
   }
 
+  /// The version in the node's greeting; empty if there was none.
+  std::string node_version;
+
 private:
   client_link(tls::link line, std::unique_ptr<link_codec> codec,
               std::string address);

@@ -32,10 +32,7 @@ public:
                    std::vector<answer>& out) override {
     frames_.input.append(bytes);
     for (;;) {
-      auto next = frames_.next(now);
-      if (!next)
-        return next.error();
-      auto& frame = next.value();
+      auto frame = COPPICE_TRY(frames_.next(now));
       if (!frame)
         return ok();
       if (frame->number() != 0) // 0 is a heartbeat.

@@ -8,7 +8,7 @@
 #include "runtime/json/proto_json.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "tls/credential.hpp"
 
 #include <fcntl.h>
@@ -60,11 +60,10 @@ std::optional<unique_fd> lock_profile(const std::filesystem::path& credential,
 result<> write_profile(const std::filesystem::path& credential,
                        const proto::ClientProfile& x,
                        const proto::ClusterAddresses& announced) {
-  auto done
-    = tls::save_private_file(profile_file(credential), to_json(x) + '\n');
-  return done ? tls::save_private_file(announced_file(credential),
-                                       to_json(announced) + '\n')
-              : done;
+  COPPICE_TRY(
+    tls::save_private_file(profile_file(credential), to_json(x) + '\n'));
+  return tls::save_private_file(announced_file(credential),
+                                to_json(announced) + '\n');
 }
 
 using address_texts = google::protobuf::RepeatedPtrField<std::string>;
@@ -115,10 +114,9 @@ load_profile(const std::filesystem::path& credential) {
   if (std::error_code ignored;
       credential.empty() || !std::filesystem::exists(file, ignored))
     return out;
-  auto text = read_file(file);
-  if (!text)
-    return text.error();
-  if (auto read = from_json(decode_lines(text.value()), out); !read)
+  auto text = COPPICE_TRY(read_file(file));
+  text = COPPICE_TRY(read_user_text(std::move(text), file));
+  if (auto read = from_json(text, out); !read)
     return error{ec::invalid_argument, file + ": " + read.error().message};
   return out;
 }

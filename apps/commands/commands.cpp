@@ -11,9 +11,9 @@
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/task_token.hpp"
 
-#include <boost/algorithm/string/join.hpp>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
@@ -137,29 +137,30 @@ named_managers(const arguments& args, const proto::ClientProfile& profile) {
       for (auto& x : saved.value())
         if (std::ranges::count(all, to_string(x.address)) == 0)
           all.push_back(to_string(x.address));
-  return {profile_source, all.empty() ? to_string(client_options{}.address)
-                                      : boost::algorithm::join(all, ",")};
+  return {profile_source,
+          all.empty() ? to_string(client_options{}.address) : join(all, ",")};
 }
 
 result<> read_connection(const arguments& args, client_options& result) {
   result.credential = find_client_credential();
-  auto profile = load_profile(result.credential);
-  if (!profile)
-    return profile.error();
-  result.product = profile.value().product();
-  auto [source, text] = named_managers(args, profile.value());
+  auto profile = COPPICE_TRY(load_profile(result.credential));
+  result.product = profile.product();
+  auto [source, text] = named_managers(args, profile);
   result.adds_managers = source == profile_source;
   // The token of an attempt goes only to the address that came with it.
   if (auto* own = std::getenv("COPPICE_TASK_ADDRESS"); own && own == text)
     if (auto* token = std::getenv("COPPICE_TASK_TOKEN"))
       result.task_token = task_in_token(token).empty() ? "" : token;
+  result.is_named
+    = args.has("connect")
+      || (source == address_variable && result.task_token.empty());
   // Without TLS, a task gets the address of one manager, which may be down.
   if (auto* all = std::getenv("COPPICE_TASK_MANAGERS");
       all && source == address_variable
       && std::string_view{all}.starts_with(text + ','))
     text = all;
-  // Tasks on a node with TLS get the name of its local socket.
-  auto addresses = text.starts_with('@') ? std::vector{host_port{text, 0}}
+  // Tasks may get the name of their node's local socket.
+  auto addresses = text.starts_with('@') ? std::vector(1, host_port{text, 0})
                                          : parse_host_ports(text);
   if (!addresses)
     return usage_error(source + ": " + addresses.error().message);
@@ -167,12 +168,10 @@ result<> read_connection(const arguments& args, client_options& result) {
     return usage_error(source + ": " + quote(text) + " names no manager");
   result.address = addresses.value().front();
   result.others.assign(addresses.value().begin() + 1, addresses.value().end());
-  auto patience = args.duration("patience", std::chrono::milliseconds{100},
-                                longest_patience);
-  if (!patience)
-    return patience.error();
-  if (patience.value()) {
-    result.patience = *patience.value();
+  auto patience = COPPICE_TRY(args.duration(
+    "patience", std::chrono::milliseconds{100}, longest_patience));
+  if (patience) {
+    result.patience = *patience;
     result.wait_persistence.reset();
     result.persistence = std::max(result.persistence, result.patience);
   }
@@ -270,30 +269,24 @@ result<invocation> parse(const std::vector<std::string>& args) {
   result.what = find_command(args[0]);
   if (result.what == nullptr)
     return unknown_command(args[0]);
-  auto words
-    = parse_arguments({args.begin() + 1, args.end()}, options_of(*result.what),
-                      result.what->takes_command);
-  if (!words)
-    return words.error();
-  result.wants_all_help = words.value().has("help-all");
-  if (result.wants_all_help || words.value().has("help")) {
+  auto words = COPPICE_TRY(parse_arguments({args.begin() + 1, args.end()},
+                                           options_of(*result.what),
+                                           result.what->takes_command));
+  result.wants_all_help = words.has("help-all");
+  if (result.wants_all_help || words.has("help")) {
     result.help = true;
     return result;
   }
   if (result.what->remote)
-    if (auto okay = read_connection(words.value(), result.connection); !okay)
-      return okay.error();
-  auto run = result.what->prepare(words.value());
-  if (!run)
-    return run.error();
-  result.run = run.value();
+    COPPICE_TRY(read_connection(words, result.connection));
+  result.run = COPPICE_TRY(result.what->prepare(words));
   return result;
 }
 
 result<client_options> default_connection() {
   client_options out;
-  auto okay = read_connection({}, out);
-  return okay ? result<client_options>{out} : okay.error();
+  COPPICE_TRY(read_connection({}, out));
+  return out;
 }
 
 std::vector<std::string> option_names(const command& x) {

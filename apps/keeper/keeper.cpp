@@ -78,8 +78,7 @@ result<unique_fd> take_data_folder(const node_config& config) {
     return error{ec::not_found, "'" + config.data.dir.string()
                                   + "' is not a data folder, and data.create "
                                     "is no: is its disk mounted?"};
-  if (auto made = create_data_folder(config.data.dir); !made)
-    return made.error();
+  COPPICE_TRY(create_data_folder(config.data.dir));
   return lock_data_folder(config.data.dir, lock_patience);
 }
 

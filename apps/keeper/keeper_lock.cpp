@@ -75,8 +75,7 @@ result<unique_fd> lock_data_folder(const std::filesystem::path& dir,
           + "' is still in use by processes that an earlier node left behind"};
     std::this_thread::sleep_for(std::chrono::milliseconds{10});
   }
-  if (auto signed_ = sign(fd.get(), file); !signed_)
-    return signed_.error();
+  COPPICE_TRY(sign(fd.get(), file));
   return fd;
 }
 

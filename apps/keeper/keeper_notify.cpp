@@ -4,12 +4,12 @@
 #include "apps/keeper/keeper_notify.hpp"
 
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <sys/socket.h>
 #include <sys/un.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
@@ -43,8 +43,7 @@ signs_of_life::signs_of_life() {
   auto text = std::string_view{};
   if (auto* value = std::getenv("WATCHDOG_USEC"))
     text = value;
-  int64_t limit = 0;
-  std::from_chars(text.data(), text.data() + text.size(), limit);
+  auto limit = leading_number<int64_t>(text).value_or(0);
   // Half of the limit, as sd_watchdog_enabled(3) recommends.
   if (limit > 0)
     interval_ = std::chrono::microseconds{limit / 2};

@@ -5,6 +5,7 @@
 
 #include "apps/launcher/launcher.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -15,7 +16,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <chrono>
 #include <csignal>
 #include <cstdlib>
@@ -135,7 +135,7 @@ std::string write(const keeper_estate& x) {
 
 template <class T>
 void read_number(const std::string& text, T& out) {
-  std::from_chars(text.data(), text.data() + text.size(), out);
+  out = leading_number<T>(text).value_or(out);
 }
 
 keeper_estate read_estate(const std::string& text) {

@@ -101,9 +101,9 @@ long become_user(const child_setup& x) {
 }
 
 long mount_at(const char* source, const char* target, const char* type,
-              long flags) {
+              long flags, const char* options = nullptr) {
   return call_kernel(SYS_mount, address_of(source), address_of(target),
-                     address_of(type), flags, 0);
+                     address_of(type), flags, address_of(options));
 }
 
 void cover_file(const private_file& x) {
@@ -119,17 +119,31 @@ void cover_file(const private_file& x) {
   call_kernel(SYS_close, file);
 }
 
-/// Gives the child a mount namespace with its private files, which still
-/// receives the machine's mounts. The files are in a tmpfs that is mounted only
-/// for a moment, so they need no disk and no clean-up.
+/// The files are in a tmpfs that is mounted only for a moment, so they need no
+/// disk and no clean-up.
 long mount_private_files(const child_setup& x) {
-  if (x.private_files.empty() || call_kernel(SYS_unshare, CLONE_NEWNS) != 0
-      || mount_at(nullptr, "/", nullptr, MS_REC | MS_SLAVE) != 0
+  if (x.private_files.empty()
       || mount_at("coppice", "/proc", "tmpfs", MS_NOSUID | MS_NODEV) != 0)
     return 0;
   for (auto& file : x.private_files)
     cover_file(file);
   return call_kernel(SYS_umount2, address_of("/proc"), MNT_DETACH);
+}
+
+/// Gives the child a mount namespace, which still receives the machine's
+/// mounts.
+long set_up_mounts(const child_setup& x) {
+  if ((x.private_files.empty() && !x.hides_other_users)
+      || call_kernel(SYS_unshare, CLONE_NEWNS) != 0
+      || mount_at(nullptr, "/", nullptr, MS_REC | MS_SLAVE) != 0)
+    return 0;
+  auto done = mount_private_files(x);
+  // Kernels before 5.8, whose mounts of /proc share their options, do not know
+  // this name for hidepid=2.
+  if (x.hides_other_users)
+    mount_at("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC,
+             "hidepid=invisible");
+  return done;
 }
 
 /// Gives the child its own session, and descriptors 0 to 3.
@@ -145,7 +159,7 @@ long set_up_child(const child_setup& x) {
   if (done >= 0 && x.has_terminal)
     done = call_kernel(SYS_ioctl, 0, TIOCSCTTY);
   if (done >= 0)
-    done = mount_private_files(x);
+    done = set_up_mounts(x);
   if (x.niceness)
     call_kernel(SYS_setpriority, PRIO_PROCESS, 0, *x.niceness);
   return done;

@@ -66,8 +66,9 @@ struct child_setup {
   /// Makes *input* the command's controlling terminal.
   bool has_terminal = false;
 
-  /// Ignored if the launcher may not create a mount namespace.
+  /// These two are ignored if the launcher may not create a mount namespace.
   std::vector<private_file> private_files;
+  bool hides_other_users = false;
 
   std::vector<child_limit> limits;
   /// Absolute nice value; if absent, the command inherits the launcher's.

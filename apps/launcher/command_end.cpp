@@ -4,6 +4,7 @@
 #include "apps/launcher/command_end.hpp"
 
 #include "apps/launcher/process_tree.hpp"
+#include "runtime/os/launch_id.hpp"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -11,7 +12,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <iterator>
 #include <string>
+#include <utility>
 
 namespace coppice {
 
@@ -88,8 +91,11 @@ void defer_stop_for_writers(launcher_command& command,
   using enum output_probe::finding;
   auto& x = command.record;
   if (x.phase() != command_record::LINGERS || now.count() < x.deadline_ns()
-      || now.count() >= x.writing_until_ns())
+      || x.writing_until_ns() == 0)
     return;
+  // Only a writer can have kept the processes running for so long.
+  if (now.count() >= x.writing_until_ns())
+    return x.mutable_exited()->set_has_stopped_writers(true);
   if (auto found = command.probe.check(x, orphans); found != quiet)
     x.set_deadline_ns(
       std::min(x.writing_until_ns(),
@@ -128,12 +134,60 @@ void terminate_group_once(command_record& x, pid_t group) {
   send_stop_signal(x, -group);
 }
 
+/// Returns whether *pid* starts MPI processes for an mpirun on any node.
+bool is_mpi_daemon(pid_t pid) {
+  auto name = process_name(pid);
+  return name == "orted" || name == "prted" || name.starts_with("hydra_");
+}
+
+bool is_mpi_launcher(pid_t pid) {
+  auto name = process_name(pid);
+  return name.starts_with("mpirun") || name.starts_with("mpiexec")
+         || name == "orterun" || name == "prterun" || is_mpi_daemon(pid);
+}
+
+bool is_mpi_process(pid_t pid) {
+  return getpgid(pid) == pid
+         && !(variable_of(pid, "OMPI_COMM_WORLD_RANK")
+              + variable_of(pid, "PMI_RANK"))
+               .empty();
+}
+
+/// An MPI launcher that gets the signal kills its processes on all nodes within
+/// a second, while they may still be saving. So they get the signal in its
+/// place, and it ends with them. An mpirun that has no process here, as while
+/// it starts, gets the signal itself.
+void terminate_around_mpi(command_record& x, std::vector<pid_t> roots) {
+  if (std::ranges::contains(x.terminated(), x.pid()))
+    return;
+  roots.push_back(x.pid());
+  auto all = with_descendants(std::move(roots));
+  std::vector<pid_t> launchers;
+  std::ranges::copy_if(all, std::back_inserter(launchers), is_mpi_launcher);
+  auto spared = with_descendants(launchers);
+  if (launchers.empty()
+      || !(std::ranges::any_of(spared, is_mpi_process)
+           || std::ranges::all_of(launchers, is_mpi_daemon)))
+    return;
+  for (auto pid : spared)
+    if (is_mpi_process(pid))
+      terminate_group_once(x, pid);
+  for (auto pid : all)
+    if (getpgid(pid) == x.pid() && !std::ranges::contains(spared, pid))
+      send_stop_signal(x, pid);
+  x.add_terminated(x.pid());
+  for (auto pid : launchers)
+    x.add_terminated(getpgid(pid));
+}
+
 void terminate_all(command_record& x, const std::vector<pid_t>& orphans) {
   if (x.stops_main() && !x.has_exited()) {
     if (!x.is_main_told())
       send_stop_signal(x, x.pid());
     return x.set_is_main_told(true);
   }
+  if (!x.has_exited())
+    terminate_around_mpi(x, orphans);
   if (!x.is_group_gone())
     terminate_group_once(x, x.pid());
   for (auto pid : orphans)
@@ -166,7 +220,7 @@ launch_time drain_and_finish(launcher_command& command, const log_pump& logs,
   auto& x = command.record;
   if (x.drain_until_ns() == 0)
     x.set_drain_until_ns((now + drain_time).count());
-  if (command.drain_progress() && now.count() < x.drain_until_ns())
+  if (command.drain_progress(logs) && now.count() < x.drain_until_ns())
     return launch_time{x.drain_until_ns()};
   if (!logs.is_drained(x.id())
       && now < launch_time{x.drain_until_ns()} + flush_time)
@@ -219,6 +273,7 @@ void record_exit(command_record& x, int wait_status, const rusage& usage,
   if (x.phase() != command_record::RUNS)
     return;
   x.set_phase(command_record::LINGERS);
+  x.set_exited_ns(now.count());
   x.set_deadline_ns(x.leftovers().are_awaited()
                       ? launch_time::max().count()
                       : deadline_after(now, x.leftovers().linger_ms()));

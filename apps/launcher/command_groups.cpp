@@ -8,6 +8,7 @@
 #include "runtime/os/journal.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/shared_room.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -15,7 +16,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <string>
 #include <string_view>
@@ -114,11 +114,10 @@ std::optional<uint64_t> command_groups::owner_of(pid_t pid) const {
   if (root_.empty())
     return std::nullopt;
   auto below = control_group_of(pid).lexically_relative(root_).string();
-  uint64_t id = 0;
-  if (below.starts_with(group_prefix))
-    std::from_chars(below.data() + group_prefix.size(),
-                    below.data() + below.size(), id);
-  return id == 0 ? std::nullopt : std::optional{id};
+  if (!below.starts_with(group_prefix))
+    return std::nullopt;
+  auto id = leading_number<uint64_t>(below.substr(group_prefix.size()));
+  return id == 0u ? std::nullopt : id;
 }
 
 void command_groups::remove_all() {

@@ -4,15 +4,18 @@
 #include "apps/launcher/command_start.hpp"
 
 #include "actors/replies.hpp"
-#include "actors/worker/task_run_log.hpp"
 #include "apps/launcher/account_files.hpp"
 #include "apps/launcher/delegation.hpp"
 #include "apps/launcher/exec_failure.hpp"
+#include "config/slurm/job_variables.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/launch_id.hpp"
 #include "runtime/text/utf8.hpp"
+#include "worker/commands/task_run_log.hpp"
 
+#include <boost/container/flat_map.hpp>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -20,7 +23,8 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
-#include <map>
+#include <list>
+#include <memory>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -32,7 +36,13 @@ namespace {
 /// Niceness of commands relative to the node: the default of `nice`.
 constexpr int niceness = 10;
 
-using variable_map = std::map<std::string, std::string>;
+/// Is flat and owns no text, because each start copies one.
+using variable_map
+  = boost::container::flat_map<std::string_view, std::string_view>;
+
+void remove_variables(variable_map& xs, auto is_unwanted) {
+  xs.erase(std::remove_if(xs.begin(), xs.end(), is_unwanted), xs.end());
+}
 
 // -- failures -----------------------------------------------------------------
 
@@ -123,6 +133,7 @@ result<> check_start(const proto::StartCommand& x) {
 /// not inherit.
 variable_map inherited_variables() {
   variable_map out;
+  // Entries of `environ` are never freed, not even by `setenv`.
   for (auto** entry = environ; *entry; ++entry) {
     auto text = std::string_view{*entry};
     auto equals = text.find('=');
@@ -137,16 +148,26 @@ variable_map inherited_variables() {
   // variable is set, and then format their output for journald or send it
   // there.
   out.erase(log::journal_variable);
+  // Programs would size their work by the Slurm job in which this node runs.
+  remove_variables(
+    out, [](auto& x) { return slurm::describes_allocation(x.first); });
   // Python buffers what it writes to a pipe, and loses that when it is stopped.
   out.emplace("PYTHONUNBUFFERED", "1");
   return out;
 }
 
 /// @param pipe The launcher's end of the progress pipe.
+/// @param texts Owns the names and values that are made here.
 variable_map variables_for(const proto::StartCommand& x, int pipe,
-                           pid_t launcher) {
+                           pid_t launcher, std::list<std::string>& texts) {
   static const auto inherited = inherited_variables();
   auto out = inherited;
+  if (x.has_user() && x.user().uid() != geteuid())
+    remove_variables(out, [&](auto& y) {
+      return std::ranges::none_of(x.user().inherits(), [&](auto& pattern) {
+        return fnmatch(pattern.c_str(), std::string{y.first}.c_str(), 0) == 0;
+      });
+    });
   for (auto& name : x.unset())
     out.erase(name);
   if (x.working_folder().starts_with('/'))
@@ -157,18 +178,20 @@ variable_map variables_for(const proto::StartCommand& x, int pipe,
     out[entry.name()] = entry.value();
   struct stat file_info {};
   fstat(pipe, &file_info);
-  out["COPPICE_PROGRESS_FD"] = std::to_string(progress_descriptor);
-  out["COPPICE_PROGRESS_PIPE"] = "/proc/" + std::to_string(launcher) + "/fd/"
-                                 + std::to_string(pipe) + ":"
-                                 + std::to_string(file_info.st_ino);
-  out[launch_id_variable] = std::to_string(x.id());
+  out["COPPICE_PROGRESS_FD"]
+    = texts.emplace_back(std::to_string(progress_descriptor));
+  out["COPPICE_PROGRESS_PIPE"] = texts.emplace_back(
+    "/proc/" + std::to_string(launcher) + "/fd/" + std::to_string(pipe) + ":"
+    + std::to_string(file_info.st_ino));
+  out[launch_id_variable] = texts.emplace_back(std::to_string(x.id()));
   if (auto& prefix = x.variable_prefix(); !prefix.empty())
     for (auto* name : {"COPPICE_PROGRESS_FD", "COPPICE_PROGRESS_PIPE",
                        "PYTHONUNBUFFERED", launch_id_variable})
-      out.emplace(prefix + name, out[name]);
+      out.try_emplace(texts.emplace_back(prefix + name),
+                      std::string_view{out[name]});
   // Nobody reads the progress reports of a `coppice exec` command.
   if (x.has_streams())
-    std::erase_if(out, [](auto& y) {
+    remove_variables(out, [](auto& y) {
       return y.first.ends_with("COPPICE_PROGRESS_FD")
              || y.first.ends_with("COPPICE_PROGRESS_PIPE");
     });
@@ -199,18 +222,46 @@ std::vector<child_limit> limits_for(const proto::CommandLimits& x,
   return out;
 }
 
+/// Returns whether a name and its value are still one entry of `environ`.
+bool is_inherited_entry(std::string_view name, std::string_view value) {
+  return std::to_address(name.end()) + 1 == value.data()
+         && *std::to_address(name.end()) == '=';
+}
+
+/// Writes the entries that are not inherited into one word.
+void set_environment(const variable_map& xs, exec_words& out) {
+  size_t size = 0;
+  for (auto [name, value] : xs)
+    if (!is_inherited_entry(name, value))
+      size += name.size() + value.size() + 2;
+  auto* at = out.words.emplace_back(size, '\0').data();
+  out.pointers.reserve(xs.size() + 1);
+  for (auto [name, value] : xs) {
+    if (is_inherited_entry(name, value)) {
+      out.pointers.push_back(std::to_address(name.begin()));
+      continue;
+    }
+    out.pointers.push_back(at);
+    at = std::copy(name.begin(), name.end(), at);
+    *at++ = '=';
+    at = std::copy(value.begin(), value.end(), at) + 1;
+  }
+  out.pointers.push_back(nullptr);
+}
+
 /// Fills in the program, its arguments and its environment.
 void set_words(const proto::StartCommand& x, launcher_command& out) {
-  auto variables = variables_for(x, out.progress.get(), out.setup->launcher);
+  std::list<std::string> texts;
+  auto variables
+    = variables_for(x, out.progress.get(), out.setup->launcher, texts);
   auto path = variables.find("PATH");
-  out.record.set_path(path == variables.end() ? "/bin:/usr/bin" : path->second);
-  std::vector<std::string> entries;
-  for (auto& [name, value] : variables)
-    entries.push_back(name + "=" + value);
+  out.record.set_path(
+    std::string{path == variables.end() ? "/bin:/usr/bin" : path->second});
   auto& setup = *out.setup;
+  set_environment(variables, setup.environment);
   if (!x.user().made_up_name().empty())
-    setup.private_files = account_files_for(x.user(), variables["HOME"]);
-  setup.environment.assign(std::move(entries));
+    setup.private_files
+      = account_files_for(x.user(), std::string{variables["HOME"]});
   setup.candidates.assign(places_of_program(x.argv(0), out.record.path()));
   setup.argv.assign({x.argv().begin(), x.argv().end()});
   setup.shell_argv = setup.argv.pointers;
@@ -255,14 +306,24 @@ result<unique_fd> open_log(const std::string& file) {
 }
 
 /// Returns where the command writes its output.
-result<unique_fd> open_output(const proto::StartCommand& x, log_pump& logs) {
+/// @param index_file Gets the ranges of the log that come from there; may be
+/// empty.
+result<unique_fd> open_output(const proto::StartCommand& x, log_pump& logs,
+                              const std::string& index_file) {
   auto file = open_log(x.log_file());
   if (!file || x.log_file().empty())
     return file;
+  unique_fd index;
+  if (!index_file.empty())
+    index = unique_fd{
+      open(index_file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0640)};
+  if (!index_file.empty() && !index)
+    return with_errno("cannot open the index of its log");
   unique_fd read_end;
   auto out = open_pipe(read_end);
   if (out)
-    logs.add(x.id(), std::move(read_end), std::move(file.value()));
+    logs.add(x.id(), std::move(read_end), std::move(file.value()),
+             std::move(index));
   return out;
 }
 
@@ -284,9 +345,11 @@ result<> set_user(const proto::StartCommand& x, child_setup& out) {
   auto& user = x.user();
   out.user
     = {user.uid(), user.gid(), {user.groups().begin(), user.groups().end()}};
+  out.hides_other_users = user.hides_others();
   if (fchown(out.progress, user.uid(), user.gid()) != 0
-      || (!x.log_file().empty()
-          && fchown(out.log, user.uid(), user.gid()) != 0))
+      || (!x.log_file().empty() && fchown(out.log, user.uid(), user.gid()) != 0)
+      || (!x.index_file().empty()
+          && fchown(out.errors, user.uid(), user.gid()) != 0))
     return with_errno("cannot give its output to worker.user");
   return ok();
 }
@@ -294,17 +357,17 @@ result<> set_user(const proto::StartCommand& x, child_setup& out) {
 result<> create_process(const proto::StartCommand& x, rlim_t open_files,
                         command_groups& groups, log_pump& logs,
                         launcher_command& out) {
-  if (auto checked = check_start(x); !checked)
-    return checked;
+  COPPICE_TRY(check_start(x));
   auto progress = open_pipe(out.progress);
   auto status = open_pipe(out.exec_status);
   auto& streams = x.streams();
   auto input = x.has_streams() ? open_stream(x, streams.input(), O_RDONLY)
                                : open_input(x.standard_input());
   auto log = x.has_streams() ? open_stream(x, streams.output(), O_WRONLY)
-                             : open_output(x, logs);
+                             : open_output(x, logs, x.index_file());
   auto errors = x.has_streams() ? open_stream(x, streams.errors(), O_WRONLY)
-                                : result<unique_fd>{unique_fd{}};
+                : x.index_file().empty() ? result<unique_fd>{unique_fd{}}
+                                         : open_output(x, logs, "");
   for (auto* opened : {&progress, &status, &input, &log, &errors})
     if (!*opened)
       return opened->error();
@@ -315,7 +378,7 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
   setup.folder = x.working_folder();
   setup.input = input.value().get();
   setup.log = log.value().get();
-  setup.errors = x.has_streams() ? errors.value().get() : setup.log;
+  setup.errors = errors.value() ? errors.value().get() : setup.log;
   setup.has_terminal = streams.is_terminal();
   out.log = file_of(setup.log);
   setup.progress = progress.value().get();
@@ -324,8 +387,7 @@ result<> create_process(const proto::StartCommand& x, rlim_t open_files,
   if (x.steps_back())
     setup.niceness = getpriority(PRIO_PROCESS, 0) + niceness;
   if (x.has_user())
-    if (auto done = set_user(x, setup); !done)
-      return done;
+    COPPICE_TRY(set_user(x, setup));
   auto group = x.wants_group() ? groups.create(out.record) : unique_fd{};
   setup.group = group.get();
   auto pid = create_child(setup);

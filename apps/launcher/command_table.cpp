@@ -238,8 +238,8 @@ void command_table::read_pipes() {
     uint64_t id = event.data.u64;
     auto& x = commands_.at(id);
     check_exec(x);
-    if (x.read_progress() == launcher_command::read_bytes)
-      watch_pipe(EPOLL_CTL_MOD, x.progress, id); // Reports it again.
+    if (x.read_progress(logs_) > 0)
+      watch_pipe(EPOLL_CTL_MOD, x.progress, id); // Reports any rest.
     if (x.has_update)
       timed_.insert(id);
   }
@@ -327,6 +327,7 @@ void command_table::finish(launcher_command& x) {
   close_pipe(x.exec_status);
   close_pipe(x.progress);
   before_exec_.erase(id);
+  logs_.forget(id);
   owners_.remove(id, x.record.pid());
   report_memory(x.record);
   groups_.close(x.record);

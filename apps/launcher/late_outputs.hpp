@@ -14,15 +14,13 @@
 namespace coppice {
 
 /// Checks whether a command's leftover processes may still be writing its
-/// outputs: an output is missing, or a process has one open for writing. The
+/// outputs: an output is missing, is open for writing, or keeps changing. The
 /// check runs in a thread, because the folder may have links to a dead mount.
 class output_probe {
 public:
   enum class finding { pending, busy, quiet };
 
-  /// Starts a check, or returns the result of the one in progress. The first
-  /// check after a busy one also reports `busy`, because a script may reopen
-  /// its output for each line.
+  /// Starts a check, or returns the result of the one in progress.
   /// @param leftovers The leftover processes that are children of the launcher.
   finding check(const proto::CommandRecord& x,
                 const std::vector<pid_t>& leftovers);
@@ -30,8 +28,6 @@ public:
 private:
   /// Result of the check in progress; null if there is none.
   std::shared_ptr<std::atomic<finding>> answer_;
-
-  bool was_busy_ = false;
 };
 
 } // namespace coppice

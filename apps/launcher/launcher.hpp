@@ -12,12 +12,10 @@ inline constexpr const char* launcher_name = "coppice-launch";
 
 /// Internal command lines with which one version of Coppice calls another.
 /// `coppice launcher --resume FD` runs `resume_launcher`. `coppice launcher
-/// --adopts ARGUMENTS` exits with 0 if `coppice node ARGUMENTS` would adopt
-/// commands; `--adopts-logs` asks the same about commands whose output is a
-/// pipe.
+/// --adopts-logs ARGUMENTS` exits with 0 if `coppice node ARGUMENTS` would
+/// adopt commands.
 inline constexpr const char* launcher_word = "launcher";
 inline constexpr const char* resume_flag = "--resume";
-inline constexpr const char* adopts_flag = "--adopts";
 inline constexpr const char* adopts_logs_flag = "--adopts-logs";
 
 /// Start options of a launcher. All other descriptors above 2 are closed.

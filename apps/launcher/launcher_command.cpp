@@ -4,11 +4,13 @@
 #include "apps/launcher/launcher_command.hpp"
 
 #include "actors/replies.hpp"
+#include "apps/launcher/log_pump.hpp"
 
 #include <fcntl.h>
 #include <sys/ioctl.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <vector>
 
@@ -21,10 +23,11 @@ unique_fd inherit_descriptor(int fd) {
   return unique_fd{fd};
 }
 
-void add_lines(launcher_command& to, const std::vector<line_cutter::line>& xs) {
-  auto now = wall_clock_ms();
+void add_lines(launcher_command& to, const std::vector<line_cutter::line>& xs,
+               int64_t now = wall_clock_ms(),
+               std::optional<uint64_t> output_bytes = {}) {
   for (auto& x : xs)
-    to.has_update |= to.digest.add(x, now);
+    to.has_update |= to.digest.add(x, now, output_bytes);
 }
 
 } // namespace
@@ -54,26 +57,34 @@ proto::LauncherEstate::Item launcher_command::save_for_exec() const {
   return out;
 }
 
-ssize_t launcher_command::read_progress() {
+ssize_t launcher_command::read_progress(const log_pump& logs) {
   std::array<char, read_bytes> buffer;
-  auto n = read(progress.get(), buffer.data(), buffer.size());
+  // Measure the output after the lines were written, and before they leave the
+  // pipe: whoever names a checkpoint may wait for that before it prints more.
+  auto size = 0;
+  ioctl(progress.get(), FIONREAD, &size);
+  auto output_bytes = size > 0 ? logs.output_bytes(record.id()) : std::nullopt;
+  auto now = wall_clock_ms();
+  auto n
+    = read(progress.get(), buffer.data(),
+           std::clamp<size_t>(static_cast<size_t>(size), 1, buffer.size()));
   if (n <= 0)
     return n;
   std::vector<line_cutter::line> ended;
   lines.append({buffer.data(), static_cast<size_t>(n)}, ended);
-  add_lines(*this, ended);
+  add_lines(*this, ended, now, output_bytes);
   return n;
 }
 
-bool launcher_command::drain_progress() {
-  auto n = read_progress();
+bool launcher_command::drain_progress(const log_pump& logs) {
+  auto n = read_progress(logs);
   auto size = 0;
   if (n > 0)
     ioctl(progress.get(), FIONREAD, &size);
   // Read what is buffered, plus once more to detect the end. Do not read on,
   // because a process may still be writing.
   for (ssize_t left = size; n > 0 && left >= 0; left -= n)
-    n = read_progress();
+    n = read_progress(logs);
   return n != 0;
 }
 

@@ -17,6 +17,8 @@
 
 namespace coppice {
 
+class log_pump;
+
 /// Time since boot, see `read_boot_time`.
 using launch_time = std::chrono::nanoseconds;
 
@@ -35,11 +37,11 @@ struct launcher_command {
   /// writes endlessly does not starve the others.
   /// @returns The number of bytes read; 0 if the pipe has no writers, -1 if it
   ///          is empty.
-  ssize_t read_progress();
+  ssize_t read_progress(const log_pump& logs);
 
   /// Reads what is in the progress pipe.
   /// @returns Whether a process can still write to it.
-  bool drain_progress();
+  bool drain_progress(const log_pump& logs);
 
   /// Parses a last progress line that has no line feed, and adds the command's
   /// result to its exit report.

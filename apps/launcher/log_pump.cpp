@@ -6,11 +6,13 @@
 #include "apps/launcher/launcher.hpp"
 #include "runtime/os/journal.hpp"
 #include "runtime/os/log.hpp"
+#include "worker/commands/stream_index.hpp"
 
 #include <fcntl.h>
 #include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -55,8 +57,11 @@ log_pump::log_pump(const proto::LauncherEstate& estate)
   : pipes_(epoll_create1(EPOLL_CLOEXEC)),
     alarm_(eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
   watch_input(pipes_, alarm_, nullptr);
-  for (auto& x : estate.logs())
-    add(x.id(), unique_fd{x.pipe()}, unique_fd{x.file()});
+  for (auto& x : estate.logs()) {
+    add(x.id(), unique_fd{x.pipe()}, unique_fd{x.file()},
+        unique_fd{x.has_index() ? x.index() : -1});
+    outputs_[x.id()].bytes += x.read_bytes();
+  }
   resume_without_exec();
 }
 
@@ -68,10 +73,43 @@ log_pump::~log_pump() {
       copy(x);
 }
 
-void log_pump::add(uint64_t id, unique_fd pipe, unique_fd file) {
+void log_pump::add(uint64_t id, unique_fd pipe, unique_fd file,
+                   unique_fd index) {
   std::lock_guard lock{mutex_};
-  auto& x = *lines_.emplace(id, line{std::move(pipe), std::move(file)});
+  auto& x = *lines_.emplace(
+    id, line{std::move(pipe), std::move(file), std::move(index)});
+  if (x.second.index || !outputs_.contains(id))
+    outputs_[id].from = &x.second;
   watch_input(pipes_, x.second.pipe, &x);
+}
+
+std::optional<uint64_t> log_pump::output_bytes(uint64_t id) const {
+  std::lock_guard lock{mutex_};
+  auto i = outputs_.find(id);
+  if (i == outputs_.end())
+    return std::nullopt;
+  auto [from, bytes] = i->second;
+  return from ? std::max(bytes, merged_size(*from))
+                  + static_cast<uint64_t>(unread_bytes_in(from->pipe))
+              : bytes;
+}
+
+void log_pump::forget(uint64_t id) {
+  std::lock_guard lock{mutex_};
+  outputs_.erase(id);
+}
+
+uint64_t log_pump::merged_size(const line& x) {
+  struct stat info {};
+  if (!x.index)
+    fstat(x.file.get(), &info);
+  return static_cast<uint64_t>(info.st_size);
+}
+
+log_pump::output* log_pump::find_output(const entry& x) {
+  auto i = outputs_.find(x.first);
+  return i != outputs_.end() && i->second.from == &x.second ? &i->second
+                                                            : nullptr;
 }
 
 bool log_pump::is_drained(uint64_t id) const {
@@ -91,6 +129,10 @@ void log_pump::save_for_exec(proto::LauncherEstate& out) {
     item.set_id(id);
     item.set_pipe(x.pipe.get());
     item.set_file(x.file.get());
+    if (x.index)
+      item.set_index(x.index.get());
+    if (x.index && outputs_.contains(id))
+      item.set_read_bytes(outputs_[id].bytes);
   }
 }
 
@@ -125,10 +167,20 @@ ssize_t log_pump::copy(entry& x) {
   auto& [id, from] = x;
   std::array<char, pump_bytes> buffer;
   busy_ = &from;
+  auto size_before = merged_size(from);
+  // For `output_bytes`, each byte must be either in the pipe or counted.
+  std::unique_lock lock{mutex_};
   auto n = read(from.pipe.get(), buffer.data(), buffer.size());
+  auto size = static_cast<size_t>(std::max<ssize_t>(n, 0));
+  if (auto* counted = find_output(x))
+    counted->bytes = std::max(counted->bytes, size_before) + size;
+  lock.unlock();
+  auto at = size > 0 && from.index ? begin_indexed_write(from.index.get()) : -1;
+  auto is_written = append_all(from.file, {buffer.data(), size});
+  if (is_written && at >= 0)
+    finish_indexed_write(from.index.get(), at, from.file.get(), size);
   // If the log cannot be written, drop the output and let the command continue.
-  if (n > 0 && !append_all(from.file, {buffer.data(), static_cast<size_t>(n)})
-      && !std::exchange(from.has_failed, true))
+  if (!is_written && !std::exchange(from.has_failed, true))
     log::print(log::level::warn,
                fmt::format("{}: a command's output is lost: {}", launcher_name,
                            std::system_category().message(errno)));
@@ -142,15 +194,20 @@ void log_pump::remove(entry& x) {
   epoll_ctl(pipes_.get(), EPOLL_CTL_DEL, x.second.pipe.get(), nullptr);
   // Close the file after the lock is released, because closing may block on
   // I/O.
-  auto file = std::move(x.second.file);
+  unique_fd file;
+  unique_fd index;
   std::lock_guard lock{mutex_};
+  file = std::move(x.second.file);
+  index = std::move(x.second.index);
+  if (auto* counted = find_output(x))
+    counted->from = nullptr;
   auto [first, end] = lines_.equal_range(x.first);
   lines_.erase(std::find_if(first, end, [&](auto& y) { return &y == &x; }));
 }
 
 void log_pump::set_inheritable(bool is_inherited) const {
   for (auto& [id, x] : lines_)
-    for (auto fd : {x.pipe.get(), x.file.get()})
+    for (auto fd : {x.pipe.get(), x.file.get(), x.index.get()})
       fcntl(fd, F_SETFD, is_inherited ? 0 : FD_CLOEXEC);
 }
 

@@ -9,6 +9,7 @@
 #include <atomic>
 #include <cstdint>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <unordered_map>
 
@@ -33,7 +34,14 @@ public:
   ~log_pump();
 
   /// Copies the non-blocking *pipe* to *file* until the pipe has no writers.
-  void add(uint64_t id, unique_fd pipe, unique_fd file);
+  /// @param index If set, gets the ranges of *file* that come from *pipe*.
+  void add(uint64_t id, unique_fd pipe, unique_fd file, unique_fd index = {});
+
+  /// Returns `OutputMark.bytes` for a command, including what is in its pipe.
+  std::optional<uint64_t> output_bytes(uint64_t id) const;
+
+  /// Discards the count of `output_bytes`.
+  void forget(uint64_t id);
 
   /// Returns whether all that a command has written so far is in its file.
   bool is_drained(uint64_t id) const;
@@ -50,10 +58,27 @@ private:
   struct line {
     unique_fd pipe;
     unique_fd file;
+    unique_fd index;
     bool has_failed = false;
   };
 
+  /// The count for the standard output of a command.
+  struct output {
+    /// Null once the pipe is closed.
+    const line* from = nullptr;
+    /// Up to the last byte that was read from the pipe.
+    uint64_t bytes = 0;
+  };
+
   using entry = std::pair<const uint64_t, line>;
+
+  /// Returns the size of the file, unless *x* has an index. It includes the
+  /// notes that the node has written.
+  static uint64_t merged_size(const line& x);
+
+  /// Returns null unless *x* is the standard output of its command.
+  /// @pre `mutex_` is locked.
+  output* find_output(const entry& x);
 
   void stop();
 
@@ -73,12 +98,14 @@ private:
   /// An eventfd that ends the thread.
   unique_fd alarm_;
 
-  /// Guards the map, not its elements. Never held during a write.
+  /// Guards the maps, but not the lines. Never held during a write.
   mutable std::mutex mutex_;
 
   /// Keyed by command id. An id can occur twice, because a stray process can
   /// keep a pipe open until the id is reused.
   std::unordered_multimap<uint64_t, line> lines_;
+
+  std::unordered_map<uint64_t, output> outputs_;
 
   /// The entry being copied: its data may have left the pipe but not reached
   /// the file.

@@ -4,6 +4,7 @@
 #include "apps/launcher/process_tree.hpp"
 
 #include "runtime/os/files.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <signal.h>
 #include <sys/stat.h>
@@ -12,7 +13,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <filesystem>
 #include <sstream>
 #include <string_view>
@@ -126,8 +126,7 @@ bool has_thread_in(pid_t pid, std::string_view states) {
 
 void close_descriptors_but(std::initializer_list<int> kept) {
   for (auto& name : names_in("/proc/self/fd")) {
-    auto fd = -1;
-    std::from_chars(name.data(), name.data() + name.size(), fd);
+    auto fd = leading_number<int>(name).value_or(-1);
     auto is_kept = std::find(kept.begin(), kept.end(), fd) != kept.end();
     if (fd > STDERR_FILENO && !is_kept)
       close(fd);

@@ -53,6 +53,15 @@ bool is_plain(char c) {
          || std::string_view{"%+,-./:=@_"}.find(c) != std::string_view::npos;
 }
 
+std::string message_cell(const proto::Task& x) {
+  if (!x.cause().empty())
+    return clip(printable(x.cause()), 120);
+  if (!x.reused_from().empty()
+      || (x.has_piece() && x.state() == proto::SKIPPED))
+    return reason_text(x);
+  return clip(printable(x.progress().message()), 40);
+}
+
 void add_load_cells(const proto::Shard& x, std::vector<std::string>& out) {
   constexpr auto max_names = 3;
   uint64_t running = 0;
@@ -182,10 +191,21 @@ std::string render_standing(const proto::Task& x, unix_ms now) {
     result += ", being cancelled";
   // For a live attempt, the reason is that of the previous one.
   auto live = x.state() == proto::LEASED || x.state() == proto::RUNNING;
-  if (auto why = reason_text(x.reason());
-      !live && !why.empty() && x.cause().empty())
+  if (auto why = reason_text(x); !live && !why.empty() && x.cause().empty())
     result += " (" + why + ")";
   return result;
+}
+
+std::string render_piece_counts(const proto::Task& x) {
+  auto& all = x.pieces();
+  if (!has_ended(x.state()) || all.reused() + all.skipped() == 0)
+    return {};
+  auto count = [](uint32_t n, const char* what) {
+    return n == 0 ? "" : ", " + std::to_string(n) + what;
+  };
+  return std::to_string(all.succeeded() - all.reused()) + " ran"
+         + count(all.reused(), " reused") + count(all.failed(), " failed")
+         + count(all.skipped(), " skipped");
 }
 
 std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
@@ -197,9 +217,7 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
          ? "paused"
          : shown_state(x),
        std::to_string(x.attempt()), render_percent(percent_of(x)),
-       render_age(x.submitted_ms(), now), x.node(),
-       x.cause().empty() ? clip(printable(x.progress().message()), 40)
-                         : clip(printable(x.cause()), 120),
+       render_age(x.submitted_ms(), now), x.node(), message_cell(x),
        clip(
          printable(x.name().empty() || x.has_piece() ? x.command() : x.name()),
          40)});
@@ -227,6 +245,7 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
     return x.usage().has_gpu() ? std::to_string(x.usage().gpu().percent()) + '%'
                                : "";
   });
+  add_column("PIECE", [](auto& x) { return x.piece_name(); });
   add_column("ITEM", [](auto& x) { return x.item(); });
   add_column("RESULT", [](auto& x) { return x.has_piece() ? x.result() : ""; });
   return render_table(heading, rows);
@@ -282,7 +301,8 @@ std::string render_managers(const proto::ManagersReply& x) {
   }
   return render_table({"MANAGER", "ROLE", "STATE", "INDEX", "LAG", "ADDRESS"},
                       rows)
-         + "term " + std::to_string(x.term()) + ", committed up to "
+         + "format " + std::to_string(x.format()) + ", term "
+         + std::to_string(x.term()) + ", committed up to "
          + std::to_string(x.commit_index()) + ", as " + printable(x.node())
          + " knows\n" + notes;
 }

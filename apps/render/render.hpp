@@ -115,6 +115,10 @@ const char* shown_state(const proto::Task& x);
 /// Renders the state of a task as a phrase: "running on n1, attempt 2".
 std::string render_standing(const proto::Task& x, unix_ms now);
 
+/// Renders "2 ran, 297 reused, 1 skipped" for a distributed job that has ended;
+/// empty if it has neither reused nor skipped pieces.
+std::string render_piece_counts(const proto::Task& x);
+
 /// Renders an error of a task: "exit_3: the command ended with exit status 3".
 std::string render_error(const proto::TaskError& x);
 

@@ -9,6 +9,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/task/reason_text.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <map>
@@ -146,6 +147,10 @@ bool is_live(const proto::Task& x) {
   return x.state() == proto::RUNNING || x.state() == proto::LEASED;
 }
 
+std::string joined_notes(const std::string& x, const std::string& y) {
+  return x + (x.empty() || y.empty() ? "" : "; ") + y;
+}
+
 /// Explains the state of a job.
 std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
   if (!x.cause().empty())
@@ -153,15 +158,16 @@ std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
   if (x.has_error())
     return render_error(x.error());
   if (x.state() == proto::SUCCEEDED)
-    return x.result_lost().empty() ? x.result()
-                                   : "result lost: " + x.result_lost();
+    return joined_notes(
+      x.has_pieces() ? render_piece_counts(x) : reason_text(x),
+      x.result_lost().empty() ? x.result() : "result lost: " + x.result_lost());
   if (is_live(x))
     return x.progress().message();
   if (x.reason() == proto::AFTER_OTHERS)
     return tree.note(at);
   if (x.paused() && x.reason() != proto::NEEDS_APPROVAL)
     return "paused";
-  return reason_text(x.reason());
+  return joined_notes(reason_text(x), render_piece_counts(x));
 }
 
 std::string warnings_text(const std::vector<proto::Task>& jobs) {
@@ -195,9 +201,9 @@ std::vector<std::string> row_of(const proto::Task& x, const std::string& name,
 
 /// Counts the jobs that are not shown.
 std::string rest_text(const std::map<std::string, size_t>& left) {
-  std::string out;
-  for (auto& [state, n] : left)
-    out += (out.empty() ? "" : ", ") + std::to_string(n) + " " + state;
+  auto out = join(left, ", ", [](auto& x) {
+    return std::to_string(x.second) + " " + x.first;
+  });
   return out.empty() ? "" : "Not shown: " + out + "\n";
 }
 
@@ -215,6 +221,20 @@ std::string what_it_runs(const proto::FlowJob& x) {
     return "flow " + x.flow();
   auto& task = x.task();
   return task.has_exec() ? exec_text(task.exec()) : task.kind();
+}
+
+/// Adds `each`, `piece_name` and `reuse` to the note of a job.
+std::string with_piece_notes(std::string note, const proto::FlowJob& x) {
+  auto add = [&](const std::string& text) {
+    note += (note.empty() ? "" : ", ") + printable(text);
+  };
+  if (!x.each().empty())
+    add("for each piece of " + join(x.each(), " and "));
+  if (auto& name = x.task().split().piece_name(); !name.empty())
+    add("pieces named " + name);
+  if (x.task().reuse())
+    add("reuse");
+  return note;
 }
 
 } // namespace
@@ -256,8 +276,8 @@ std::string render_flow(const proto::DefinitionRow& x, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   tree.for_each([&](size_t at, const std::string& name) {
     auto& job = flow.jobs(plan.value().jobs[at].place);
-    rows.push_back(
-      {name, clip(printable(what_it_runs(job)), longest_note), tree.note(at)});
+    rows.push_back({name, clip(printable(what_it_runs(job)), longest_note),
+                    with_piece_notes(tree.note(at), job)});
   });
   return out + render_table({"JOB", "RUNS", "NOTE"}, rows);
 }

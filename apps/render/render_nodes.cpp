@@ -8,6 +8,7 @@
 #include "apps/render/text.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/node_entry.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -16,9 +17,7 @@ namespace coppice {
 namespace {
 
 std::string joined(const google::protobuf::RepeatedPtrField<std::string>& xs) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : ",") + x;
+  auto result = join(xs, ",");
   return result.empty() ? "-" : result;
 }
 
@@ -47,7 +46,7 @@ std::string node_state_name(const proto::Node& x) {
   if (x.regeneration() != proto::NO_PHASE)
     return "regenerating";
   if (x.state() == "healthy" && x.drained_ms() != 0)
-    return x.leased() > 0 ? "draining" : "drained";
+    return x.leased() + x.unsent_logs() > 0 ? "draining" : "drained";
   if (x.state() == "healthy" && x.quarantined())
     return "quarantined";
   if (x.state().empty() && x.name().starts_with("client:"))

@@ -5,6 +5,7 @@
 
 #include "apps/render/text.hpp"
 #include "runtime/output/last_run_finder.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -19,14 +20,9 @@ namespace {
 constexpr size_t max_work_column_chars = 40;
 constexpr size_t max_result_column_chars = 80;
 
-/// Returns why a task failed. Older managers send only an error, and no cause.
-std::string cause_or_error(const proto::Task& x) {
-  return x.cause().empty() ? render_error(x.error()) : x.cause();
-}
-
 std::string run_summary_text(const proto::Task& x) {
   if (has_failed(x.state()))
-    return cause_or_error(x);
+    return x.cause();
   if (x.state() == proto::SUCCEEDED)
     return clip(printable(x.result()), max_result_column_chars);
   return has_ended(x.state()) ? reason_text(x.reason())
@@ -40,12 +36,12 @@ std::string render_failed(const std::vector<proto::Task>& xs) {
   for (auto& x : xs)
     rows.push_back(
       {x.id(), x.product(),
-       clip(printable(x.has_piece() ? "piece " + std::to_string(x.piece())
-                                        + ": " + x.command()
+       clip(printable(x.has_piece()
+                        ? "piece " + name_of_piece(x) + ": " + x.command()
                       : x.name().empty() ? x.command()
                                          : x.name()),
             max_work_column_chars),
-       state_name(x.state()), render_time(x.changed_ms()), cause_or_error(x)});
+       state_name(x.state()), render_time(x.changed_ms()), x.cause()});
   return render_table({"ID", "PRODUCT", "WORK", "STATE", "ENDED", "CAUSE"},
                       rows, {"STATE", "PRODUCT"});
 }
@@ -59,6 +55,9 @@ std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
                     render_time(x.submitted_ms()),
                     has_run ? render_duration(end - x.began_ms()) : "",
                     render_own_time(x), run_summary_text(x)});
+    if (auto& note = rows.back().back(); x.spec().flow().is_from_file())
+      note = "from a file" + (x.owner().empty() ? "" : ", by " + x.owner())
+             + (note.empty() ? "" : "; " + note);
   }
   if (std::ranges::any_of(rows, [](auto& row) { return !row[4].empty(); }))
     return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "FOR", "NOTE"},

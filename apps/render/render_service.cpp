@@ -34,7 +34,7 @@ std::string state_of(const proto::ServiceRow& row) {
 std::string instance_state_text(const proto::ServiceRow& row,
                                 const proto::ServicePlace& x) {
   if (x.node().empty())
-    return row.stopped() ? "stopped" : "waiting";
+    return row.stopped() || is_scaled_away(row, x) ? "stopped" : "waiting";
   return describe(x.status());
 }
 

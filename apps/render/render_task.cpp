@@ -6,12 +6,12 @@
 #include "apps/render/render_usage.hpp"
 #include "apps/render/text.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/task/lost_time.hpp"
 #include "runtime/task/reason_text.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -120,9 +120,7 @@ void add_actions(page& out, const proto::Task& x) {
         || (y.kind() == proto::TaskAction::ACCESSED
             && accesses-- > shown_accesses))
       continue;
-    out.add(y.kind() == proto::TaskAction::CHANGED
-              ? "change"
-              : boost::algorithm::to_lower_copy(verb),
+    out.add(y.kind() == proto::TaskAction::CHANGED ? "change" : to_lower(verb),
             (y.what().empty() ? "" : y.what() + "; ")
               + (y.by().empty() ? "" : "by " + person_text(y.by()) + ", ")
               + render_time(y.at_ms()));
@@ -245,7 +243,7 @@ std::string render_task(const proto::Task& x, unix_ms now,
   out.add("task", printable(x.id()));
   out.add("name", printable(x.name()));
   if (x.has_piece())
-    out.add("piece", std::to_string(x.piece()) + " of job " + x.parent());
+    out.add("piece", name_of_piece(x) + " of job " + x.parent());
   else if (x.has_rank())
     out.add("rank", std::to_string(x.rank()) + " of task " + x.parent());
   else
@@ -263,11 +261,13 @@ std::string render_task(const proto::Task& x, unix_ms now,
   out.add(has_ended(x.state()) ? "ended" : "changed",
           render_age(x.changed_ms(), now) + " ago");
   if (x.removal_ms() != 0)
-    out.add("kept", "with its outputs until " + render_time(x.removal_ms())
+    out.add("kept", "with its outputs at least until "
+                      + render_time(x.removal_ms())
                       + "; to extend that, see --keep in 'coppice change'");
   out.add("waits", x.node_wait());
   add_actions(out, x);
   add_progress(out, x);
+  out.add("pieces", render_piece_counts(x));
   for (auto& [name, text] : usage_lines(x, series, now))
     out.add(name, text);
   add_checkpoint(out, x, now);

@@ -7,6 +7,7 @@
 #include "apps/render/text.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/firing.hpp"
 
 #include <iterator>
@@ -52,14 +53,6 @@ std::string duration_text(const google::protobuf::Duration& x) {
   return ms.count() == 0 ? "" : format_duration(ms);
 }
 
-std::string
-with_commas(const google::protobuf::RepeatedPtrField<std::string>& xs) {
-  std::string out;
-  for (auto& x : xs)
-    out += (out.empty() ? "" : ", ") + x;
-  return out;
-}
-
 /// Summarizes the outcome of a firing on its nodes: how many succeeded, and the
 /// state of the others.
 std::string nodes_text(const proto::FiringsReply::Item& x) {
@@ -95,16 +88,16 @@ std::string render_node_firings(const proto::FiringsReply& x) {
 } // namespace
 
 std::string schedule_text(const proto::Schedule& x) {
-  auto out = with_commas(x.cron());
+  auto out = join(x.cron(), ", ");
   auto add = [&out](const std::string& text) {
     if (!text.empty())
       out += (out.empty() ? "" : ", ") + text;
   };
   if (x.has_every())
     add("every " + duration_text(x.every()));
-  add(with_commas(x.at()));
+  add(join(x.at(), ", "));
   if (!x.on().empty())
-    add("on " + with_commas(x.on()));
+    add("on " + join(x.on(), ", "));
   return out + (x.zone().empty() ? "" : "  " + x.zone());
 }
 
@@ -144,15 +137,15 @@ std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now) {
          + render_age(row.changed_ms(), now) + " ago\n\n"
          + line("when   ", schedule_text(rules))
          + line("next   ", next_text(x, now)) + line("trouble", x.trouble())
-         + line("if     ", with_commas(rules.when()))
+         + line("if     ", join(rules.when(), ", "))
          + line("starts ", action_text(trigger)) + line("owner  ", row.owner())
          + line("source ", trigger.source())
          + line("node   ", trigger.task().node())
          + line("where  ", rules.where())
-         + line("label  ", with_commas(rules.labels()))
+         + line("label  ", join(rules.labels(), ", "))
          + line("needs  ", word(shares, rules.needs()))
          + line("ends   ", word(shares, rules.complete()))
-         + line("except ", with_commas(rules.except()))
+         + line("except ", join(rules.except(), ", "))
          + line("jitter ", duration_text(rules.jitter()))
          + line("missed ", word(missed, rules.missed()))
          + line("within ", duration_text(rules.within()))

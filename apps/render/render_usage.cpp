@@ -3,8 +3,8 @@
 
 #include "apps/render/render_usage.hpp"
 
-#include "runtime/task/usage_track.hpp"
 #include "runtime/text/size_text.hpp"
+#include "runtime/usage/usage_track.hpp"
 
 #include <fmt/core.h>
 

@@ -61,7 +61,8 @@ public:
     auto addresses = to_string(x.address);
     for (auto& other : x.others)
       addresses += "," + to_string(other);
-    setenv("COPPICE_ADDRESS", addresses.c_str(), 1);
+    if (x.is_named)
+      setenv("COPPICE_ADDRESS", addresses.c_str(), 1);
     program_ = std::filesystem::read_symlink("/proc/self/exe").string();
   }
 
@@ -121,11 +122,9 @@ private:
   exit_code arrive() {
     proto::Request request;
     request.mutable_tree();
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (ctx_.ask(std::move(request), reply, code))
-      place_ = "/" + reply.tree().node();
-    return code;
+    auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
+    place_ = "/" + reply.tree().node();
+    return exit_code::success;
   }
 
   exit_code greet() {
@@ -180,10 +179,7 @@ private:
       = words[0] == "connect" ? resolve("/" + word) : resolve(place_, word);
     proto::Request request;
     request.mutable_tree()->set_node(to.node);
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (!ctx_.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
     if (!find_part(reply.tree().root(), to.parts)) {
       ctx_.complain("there is no " + to_string(to)
                     + "; 'tree' shows all parts");
@@ -307,8 +303,7 @@ void declare_shell(po::options_description& x) {
 }
 
 result<action> prepare_shell(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   std::optional<std::string> text;
   if (args.has("command"))
     text = args.text("command");

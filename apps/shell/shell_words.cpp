@@ -17,8 +17,7 @@ public:
 
   result<std::vector<shell_command>> run() {
     while (!rest_.empty())
-      if (auto okay = step(take()); !okay)
-        return okay.error();
+      COPPICE_TRY(step(take()));
     end_command();
     return std::move(commands_);
   }

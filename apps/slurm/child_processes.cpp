@@ -3,6 +3,8 @@
 
 #include "apps/slurm/child_processes.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <fcntl.h>
 #include <spawn.h>
 #include <sys/wait.h>
@@ -11,6 +13,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -34,7 +37,7 @@ std::vector<char*> c_strings(words& xs) {
 }
 
 result<unique_fd> open_stream(const std::string& path, int flags) {
-  unique_fd out{open(lower_case(path) == "none" ? "/dev/null" : path.c_str(),
+  unique_fd out{open(to_lower(path) == "none" ? "/dev/null" : path.c_str(),
                      flags | O_CLOEXEC, 0666)};
   if (!out)
     return error{ec::system_failure,
@@ -51,17 +54,18 @@ void block_signals() {
   std::signal(SIGCHLD, SIG_DFL); // If it is ignored, children leave no status.
 }
 
-received_signal next_signal(std::chrono::milliseconds timeout) {
+received_signal next_signal(std::chrono::milliseconds timeout,
+                            int stop_signal) {
   sigset_t wanted;
   sigfillset(&wanted);
   sigdelset(&wanted, SIGCONT);
   sigdelset(&wanted, SIGPIPE);
   auto number = await_signal(wanted, timeout);
-  // A worker that stops a command sends SIGCONT right after SIGTERM.
+  // A worker that stops a command sends SIGCONT right after the signal.
   sigemptyset(&wanted);
   sigaddset(&wanted, SIGCONT);
   return {number,
-          number == SIGTERM
+          number == stop_signal
             && await_signal(wanted, std::chrono::milliseconds{200}) != 0};
 }
 
@@ -123,6 +127,14 @@ result<pid_t> start_program(const words& argv, const variables& environment,
     return error{ec::system_failure,
                  "execve(): " + argv[0] + ": " + std::strerror(code)};
   return pid;
+}
+
+error exec_program(words argv, const variables& environment) {
+  for (auto& [name, value] : environment)
+    setenv(name.c_str(), value.c_str(), 1); // NOLINT(concurrency-mt-unsafe)
+  execvp(argv.at(0).c_str(), c_strings(argv).data());
+  return {ec::system_failure,
+          "cannot execute " + argv[0] + ": " + std::strerror(errno)};
 }
 
 result<unique_fd> open_output(const std::string& path, bool appends) {

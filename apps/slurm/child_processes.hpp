@@ -10,6 +10,7 @@
 
 #include <array>
 #include <chrono>
+#include <csignal>
 #include <functional>
 #include <utility>
 #include <vector>
@@ -25,11 +26,12 @@ void block_signals();
 struct received_signal {
   /// The signal number; 0 if the wait timed out.
   int number = 0;
-  /// The worker is stopping the job, and has sent SIGTERM to all its processes.
+  /// The worker is stopping the job, and has signalled all its processes.
   bool is_stop = false;
 };
 
-received_signal next_signal(std::chrono::milliseconds timeout);
+received_signal next_signal(std::chrono::milliseconds timeout,
+                            int stop_signal = SIGTERM);
 
 /// Returns whether the signal *number* is pending, and removes it.
 bool take_pending_signal(int number);
@@ -42,6 +44,11 @@ void signal_tree(pid_t root, int signal, const std::vector<pid_t>& spared = {});
 /// @param streams Its descriptors 0 to 2; -1 inherits one.
 result<pid_t> start_program(const words& argv, const variables& environment,
                             const std::array<int, 3>& streams);
+
+/// Replaces this process with a program, which is looked up in the PATH of
+/// *environment*. Returns only if that fails.
+/// @pre There is only one thread.
+error exec_program(words argv, const variables& environment);
 
 /// Opens a file for the output of a job or step, and creates its folder. `none`
 /// discards the output.

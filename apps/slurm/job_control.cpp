@@ -5,10 +5,12 @@
 #include "apps/slurm/job_query.hpp"
 #include "apps/slurm/job_update.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/idempotency_key.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -34,7 +36,7 @@ std::vector<words> id_batches(const std::vector<job_record>& jobs) {
 /// *harmless*.
 result<> check_items(const auto& items, std::optional<ec> harmless = {}) {
   for (auto& x : items)
-    if (x.has_error() && static_cast<ec>(x.error().code()) != harmless)
+    if (x.has_error() && code_of(x.error()) != harmless)
       return error{ec::conflict, x.error().message()};
   return ok();
 }
@@ -43,13 +45,9 @@ command_result cancel_jobs(session& self, const std::vector<job_record>& jobs) {
   for (auto& ids : id_batches(jobs)) {
     proto::Request request;
     request.mutable_cancel()->mutable_ids()->Add(ids.begin(), ids.end());
-    auto reply = self.ask(std::move(request));
+    auto reply = COPPICE_TRY(self.ask(std::move(request)));
     // A conflict means that the job has just ended.
-    if (auto okay
-        = reply ? check_items(reply.value().cancel().items(), ec::conflict)
-                : reply.error();
-        !okay)
-      return okay.error();
+    COPPICE_TRY(check_items(reply.cancel().items(), ec::conflict));
   }
   return 0;
 }
@@ -82,18 +80,14 @@ command_result signal_jobs(session& self, const std::vector<job_record>& jobs,
 }
 
 command_result hold_jobs(session& self, const words& names, bool releases) {
-  auto jobs = find_named(self, names, {.keeps_arrays_whole = true});
-  if (!jobs)
-    return jobs.error();
-  for (auto& ids : id_batches(jobs.value())) {
+  auto jobs
+    = COPPICE_TRY(find_named(self, names, {.keeps_arrays_whole = true}));
+  for (auto& ids : id_batches(jobs)) {
     proto::Request request;
     request.mutable_hold()->set_resume(releases);
     request.mutable_hold()->mutable_ids()->Add(ids.begin(), ids.end());
-    auto reply = self.ask(std::move(request));
-    if (auto okay
-        = reply ? check_items(reply.value().hold().items()) : reply.error();
-        !okay)
-      return okay.error();
+    auto reply = COPPICE_TRY(self.ask(std::move(request)));
+    COPPICE_TRY(check_items(reply.hold().items()));
   }
   return 0;
 }
@@ -134,16 +128,12 @@ result<> requeue_job(session& self, const job_record& job) {
 }
 
 command_result requeue_jobs(session& self, const words& names) {
-  auto jobs = find_named(self, names, {.ended_since = 0});
-  if (!jobs)
-    return jobs.error();
-  for (auto& job : jobs.value()) {
+  auto jobs = COPPICE_TRY(find_named(self, names, {.ended_since = 0}));
+  for (auto& job : jobs) {
     // Skip pending jobs, and the completed ones among several jobs or elements.
-    if (job.state == "PENDING"
-        || (job.state == "COMPLETED" && jobs.value().size() > 1))
+    if (job.state == "PENDING" || (job.state == "COMPLETED" && jobs.size() > 1))
       continue;
-    if (auto okay = requeue_job(self, job); !okay)
-      return okay.error();
+    COPPICE_TRY(requeue_job(self, job));
   }
   return 0;
 }
@@ -167,20 +157,16 @@ const option_table& scancel_options() {
 }
 
 command_result scancel(session& self, const parsed_options& options) {
-  auto filter = read_filter(options);
-  auto names = filter ? parse_job_names(options.arguments) : filter.error();
-  auto signal
-    = names ? parse_signal(options.text("signal", "KILL")) : names.error();
-  if (!signal)
-    return signal.error();
+  auto wanted = COPPICE_TRY(read_filter(options));
+  auto names = COPPICE_TRY(parse_job_names(options.arguments));
+  auto signal = COPPICE_TRY(parse_signal(options.text("signal", "KILL")));
   if (std::ranges::any_of(options.arguments,
                           [](auto& x) { return x.find('.') != x.npos; }))
     return error{ec::invalid_argument, "Coppice cannot cancel a single step"};
-  if (signal.value() > max_step_signal)
+  if (signal > max_step_signal)
     return error{ec::invalid_argument,
                  "Unknown job signal: " + options.text("signal")};
-  auto& wanted = filter.value();
-  wanted.jobs = names.value();
+  wanted.jobs = names;
   if (wanted.jobs.empty() && wanted.users.empty() && wanted.names.empty()
       && wanted.states.empty() && wanted.partitions.empty()
       && wanted.nodes.empty() && wanted.accounts.empty() && wanted.qos.empty()
@@ -189,17 +175,15 @@ command_result scancel(session& self, const parsed_options& options) {
   // A filter without a user must not let an operator cancel everybody's jobs.
   if (wanted.jobs.empty() && wanted.users.empty())
     wanted.users = {own_user()};
-  auto cancels = signal.value() == SIGKILL;
+  auto cancels = signal == SIGKILL;
   if (!cancels)
     wanted.states = {"RUNNING"};
   wanted.keeps_arrays_whole = wanted.states.empty() && wanted.nodes.empty();
   wanted.expands_arrays = cancels;
   self.warn(describe_without_effect(options.without_effect));
-  auto jobs = find_jobs(self, wanted);
-  if (!jobs)
-    return jobs.error();
-  return cancels ? cancel_jobs(self, jobs.value())
-                 : signal_jobs(self, jobs.value(), signal.value(), options);
+  auto jobs = COPPICE_TRY(find_jobs(self, wanted));
+  return cancels ? cancel_jobs(self, jobs)
+                 : signal_jobs(self, jobs, signal, options);
 }
 
 const option_table& scontrol_options() {
@@ -210,7 +194,7 @@ const option_table& scontrol_options() {
 
 command_result scontrol(session& self, const parsed_options& options) {
   auto& args = options.arguments;
-  auto verb = args.empty() ? "" : lower_case(args[0]);
+  auto verb = args.empty() ? "" : to_lower(args[0]);
   const words rest{args.begin() + (args.empty() ? 0 : 1), args.end()};
   self.warn(describe_without_effect(options.without_effect));
   if (verb == "show")

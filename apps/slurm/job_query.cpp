@@ -5,8 +5,10 @@
 
 #include "apps/cli/task_pages.hpp"
 #include "runtime/batch.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -40,8 +42,8 @@ bool is_selected(const job_filter& filter, const job_record& x) {
          && has(filter.names, "name") && has(filter.states, "state")
          && has(filter.partitions, "partition") && has(filter.wckeys, "wckey")
          && matches_filter(filter.accounts,
-                           lower_case(value_in(x.fields, "account")))
-         && matches_filter(filter.qos, lower_case(value_in(x.fields, "qos")))
+                           to_lower(value_in(x.fields, "account")))
+         && matches_filter(filter.qos, to_lower(value_in(x.fields, "qos")))
          && (filter.nodes.empty()
              || std::ranges::any_of(
                split_list(value_in(x.fields, "node")),
@@ -52,12 +54,9 @@ bool is_selected(const job_filter& filter, const job_record& x) {
 result<> visit_list(session& self, proto::Request request, const auto& visit) {
   request.mutable_list()->set_limit(1'000);
   do {
-    auto reply = self.ask(request);
-    if (!reply)
-      return reply.error();
-    std::ranges::for_each(*reply.value().mutable_list()->mutable_tasks(),
-                          visit);
-    request.mutable_list()->set_after(reply.value().list().next());
+    auto reply = COPPICE_TRY(self.ask(request));
+    std::ranges::for_each(*reply.mutable_list()->mutable_tasks(), visit);
+    request.mutable_list()->set_after(reply.list().next());
   } while (!request.list().after().empty());
   return ok();
 }
@@ -73,12 +72,12 @@ result<job_selection> list_jobs(session& self, const job_filter& filter) {
   if (filter.names.size() == 1 && is_valid_utf8(filter.names[0]))
     list.set_name(filter.names[0]);
   job_selection out;
-  auto listed = visit_list(self, request, [&](const proto::Task& x) {
+  COPPICE_TRY(visit_list(self, request, [&](const proto::Task& x) {
     if (auto id = parse_task_id(x.id());
         id && is_slurm_job(x) && is_active_or_recent(filter, x))
       out[id.value()];
-  });
-  return listed ? result<job_selection>{out} : listed.error();
+  }));
+  return out;
 }
 
 job_selection select_named_jobs(const std::vector<job_name>& names) {
@@ -105,7 +104,7 @@ get_pieces(session& self, const proto::Task& job, const job_filter& filter,
   words detailed;
   proto::Request request;
   request.mutable_list()->set_of(job.id());
-  auto listed = visit_list(self, request, [&](proto::Task& x) {
+  COPPICE_TRY(visit_list(self, request, [&](proto::Task& x) {
     auto is_wanted
       = x.piece() < indexes.size()
         && (view.indexes.empty()
@@ -113,11 +112,9 @@ get_pieces(session& self, const proto::Task& job, const job_filter& filter,
     if (is_wanted && is_active_or_recent(filter, x) && has_own_record(job, x))
       detailed.push_back(x.id());
     out[x.piece()].Swap(&x);
-  });
-  auto tasks = listed ? get_tasks(self, detailed) : listed.error();
-  if (!tasks)
-    return tasks.error();
-  for (auto& x : tasks.value())
+  }));
+  auto tasks = COPPICE_TRY(get_tasks(self, detailed));
+  for (auto& x : tasks)
     out[x.piece()].Swap(&x);
   return out;
 }
@@ -128,10 +125,8 @@ result<std::vector<job_record>> job_records_of(session& self, proto::Task x,
   auto now = std::time(nullptr);
   if (x.has_piece()) { // The user has named an element by its own number.
     auto piece = x.piece();
-    auto jobs = get_tasks(self, {x.parent()});
-    if (!jobs)
-      return jobs.error();
-    x = jobs.value().empty() ? proto::Task{} : jobs.value()[0];
+    auto jobs = COPPICE_TRY(get_tasks(self, {x.parent()}));
+    x = jobs.empty() ? proto::Task{} : jobs[0];
     auto indexes = array_indexes(x);
     if (piece >= indexes.size())
       return std::vector<job_record>{};
@@ -142,10 +137,8 @@ result<std::vector<job_record>> job_records_of(session& self, proto::Task x,
     return std::vector<job_record>{};
   if (!x.has_pieces() || (filter.keeps_arrays_whole && view.indexes.empty()))
     return std::vector{describe_job(x, now)};
-  auto pieces = get_pieces(self, x, filter, view);
-  if (!pieces)
-    return pieces.error();
-  return describe_array(x, pieces.value(), view, now);
+  auto pieces = COPPICE_TRY(get_pieces(self, x, filter, view));
+  return describe_array(x, pieces, view, now);
 }
 
 } // namespace
@@ -173,8 +166,8 @@ result<job_filter> read_filter(const parsed_options& options) {
                  .partitions = options.list("partition"),
                  .nodes = *nodes,
                  .accounts
-                 = split_list(lower_case(join_list(options.list("account")))),
-                 .qos = split_list(lower_case(join_list(options.list("qos")))),
+                 = split_list(to_lower(join_list(options.list("account")))),
+                 .qos = split_list(to_lower(join_list(options.list("qos")))),
                  .wckeys = options.list("wckey")};
   if (options.has("me"))
     out.users.push_back(own_user());
@@ -184,7 +177,7 @@ result<job_filter> read_filter(const parsed_options& options) {
     if (options.has(name) && options.list(name).empty())
       return error{ec::invalid_argument, "--" + name + " is empty"};
   for (auto& name : options.list("states")) {
-    if (lower_case(name) == "all")
+    if (to_lower(name) == "all")
       continue;
     if (out.states.emplace_back(parse_job_state(name)).empty())
       return error{ec::invalid_argument,
@@ -199,13 +192,11 @@ result<std::vector<proto::Task>> get_tasks(session& self, const words& ids) {
     proto::Request request;
     request.mutable_get()->set_full(true);
     request.mutable_get()->mutable_ids()->Add(some.begin(), some.end());
-    auto reply = self.ask(std::move(request));
-    if (!reply)
-      return reply.error();
-    for (auto& item : *reply.value().mutable_get()->mutable_items())
+    auto reply = COPPICE_TRY(self.ask(std::move(request)));
+    for (auto& item : *reply.mutable_get()->mutable_items())
       if (item.has_task())
         out.push_back(std::move(*item.mutable_task()));
-      else if (static_cast<ec>(item.error().code()) != ec::not_found)
+      else if (code_of(item.error()) != ec::not_found)
         return error{ec::conflict, item.error().message()};
   }
   return out;
@@ -221,29 +212,25 @@ result<proto::Task> get_task_of(session& self, const job_record& job) {
 
 result<std::vector<job_record>> find_jobs(session& self,
                                           const job_filter& filter) {
-  auto selection = filter.jobs.empty() ? list_jobs(self, filter)
-                                       : select_named_jobs(filter.jobs);
-  if (!selection)
-    return selection.error();
+  auto selection
+    = COPPICE_TRY(filter.jobs.empty() ? list_jobs(self, filter)
+                                      : select_named_jobs(filter.jobs));
   words ids;
-  for (auto& [task, indexes] : selection.value())
+  for (auto& [task, indexes] : selection)
     if (task.product != 0 && task.binding != 0 && task.sequence != 0)
       ids.push_back(to_string(task));
   // Even if no id is valid, an unreachable cluster must be reported as an
   // error.
-  auto reached
-    = ids.empty() && !filter.jobs.empty() ? self.nodes() : proto::NodesReply{};
-  auto tasks = reached ? get_tasks(self, ids) : reached.error();
-  if (!tasks)
-    return tasks.error();
+  COPPICE_TRY(ids.empty() && !filter.jobs.empty() ? self.nodes()
+                                                  : proto::NodesReply{});
+  auto tasks = COPPICE_TRY(get_tasks(self, ids));
   std::vector<job_record> out;
-  for (auto& x : tasks.value()) {
-    const array_selection view{selection.value()[parse_task_id(x.id()).value()],
+  for (auto& x : tasks) {
+    const array_selection view{selection[parse_task_id(x.id()).value()],
                                filter.expands_arrays};
-    auto records = job_records_of(self, std::move(x), view, filter);
-    if (!records)
-      return records;
-    for (auto& record : records.value())
+    auto records
+      = COPPICE_TRY(job_records_of(self, std::move(x), view, filter));
+    for (auto& record : records)
       if (is_selected(filter, record))
         out.push_back(std::move(record));
   }
@@ -267,11 +254,9 @@ result<std::vector<job_record>> find_named(session& self, const words& names,
 }
 
 result<> add_hosts(session& self, std::vector<job_record>& jobs) {
-  auto cluster = self.nodes();
-  if (!cluster)
-    return cluster.error();
+  auto cluster = COPPICE_TRY(self.nodes());
   variables hosts{{"", "n/a"}};
-  for (auto& x : cluster.value().nodes())
+  for (auto& x : cluster.nodes())
     hosts[x.name()] = x.host();
   for (auto& x : jobs)
     x.fields["host"]

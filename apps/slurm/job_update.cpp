@@ -7,6 +7,7 @@
 #include "config/slurm/job_spec.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 namespace coppice::slurm {
 
@@ -35,16 +36,14 @@ result<> change_time_limit(const job_record& job, const std::string& text,
 
 result<> change_throttle(session& self, const job_record& job,
                          const std::string& text, proto::TaskSpec& out) {
-  auto task = get_task_of(self, job);
-  if (!task)
-    return task.error();
+  auto task = COPPICE_TRY(get_task_of(self, job));
   auto limit = parse_number(text, 1'000'000);
-  if (!limit || !task.value().has_pieces())
+  if (!limit || !task.has_pieces())
     return error{ec::invalid_argument,
                  "ArrayTaskThrottle needs a number, and a whole array"};
   // Running elements count against the pool only if it keeps its name.
   auto name = std::string{array_pool_prefix} + job.fields.at("rawid");
-  for (auto& pool : task.value().spec().pools())
+  for (auto& pool : task.spec().pools())
     if (pool.starts_with(array_pool_prefix))
       name = pool.substr(0, pool.rfind(':'));
     else
@@ -78,12 +77,10 @@ result<> update_job(session& self, const job_record& job,
     if (!okay)
       return okay;
   }
-  auto reply = self.ask(std::move(request));
-  if (!reply)
-    return reply.error();
+  auto reply = COPPICE_TRY(self.ask(std::move(request)));
   // A new throttle needs no restart, which is what the notes would advise.
   if (!given.contains("arraytaskthrottle") || values.has_timeouts())
-    for (auto& note : reply.value().change().notes())
+    for (auto& note : reply.change().notes())
       self.report(note);
   return ok();
 }
@@ -97,19 +94,17 @@ command_result update_jobs(session& self, words args) {
   }
   variables given;
   for (auto& word : args)
-    given[lower_case(word.substr(0, word.find('=')))]
+    given[to_lower(word.substr(0, word.find('=')))]
       = word.substr(word.find('=') + 1);
   auto names = value_in(given, "jobid", value_in(given, "job"));
   given.erase("jobid");
   given.erase("job");
-  auto jobs = names.empty() || given.empty()
-                ? unsupported_update()
-                : find_named(self, {names}, {.keeps_arrays_whole = true});
-  if (!jobs)
-    return jobs.error();
-  for (auto& job : jobs.value())
-    if (auto okay = update_job(self, job, given); !okay)
-      return okay.error();
+  auto jobs
+    = COPPICE_TRY(names.empty() || given.empty()
+                    ? unsupported_update()
+                    : find_named(self, {names}, {.keeps_arrays_whole = true}));
+  for (auto& job : jobs)
+    COPPICE_TRY(update_job(self, job, given));
   return 0;
 }
 

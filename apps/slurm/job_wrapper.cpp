@@ -10,6 +10,7 @@
 #include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/spec/script.hpp"
 
@@ -71,17 +72,15 @@ public:
                    "the command of a Slurm job cannot be changed; submit it "
                    "again with sbatch"};
     folder_ = std::filesystem::path{get("COPPICE_ATTEMPT_FOLDER")} / "slurm";
-    set_variables(id.value());
-    auto argv = prepare_script();
-    umask(static_cast<mode_t>(parse_number(get(umask_variable)).value_or(022)));
-    set_own_limits(get(limits_variable));
+    auto text = COPPICE_TRY(read_input("script", "-"));
+    COPPICE_TRY(enter_job(environment_, count_restarts(id.value()), text));
+    auto argv = prepare_script(text);
+    set_own_limits(environment_);
     auto tmpdir_warning = prepare_tmpdir();
     auto served = argv ? serve_steps() : argv.error();
     if (served && rank() > 0)
       return await_stop();
-    auto opened = served ? open_streams() : served.error();
-    if (!opened)
-      return opened.error();
+    COPPICE_TRY(served ? open_streams() : served.error());
     write_fully(error_stream(), tmpdir_warning);
     argv.value().insert(argv.value().end(), args.begin() + 3, args.end());
     auto script = start_program(argv.value(), environment_,
@@ -108,32 +107,11 @@ private:
     return static_cast<uint32_t>(parse_number(get("COPPICE_RANK")).value_or(0));
   }
 
-  words read_hosts() const {
-    words out;
-    std::ifstream file{get("COPPICE_HOSTFILE")};
-    for (std::string line; std::getline(file, line);)
-      out.push_back(line);
-    return out;
-  }
-
-  void set_variables(const task_id& id) {
+  uint32_t count_restarts(const task_id& id) const {
     // Attempts that a node refused to start do not count as restarts.
     auto earlier = parse_number(get("COPPICE_ATTEMPT")).value_or(1) - 1;
     auto task = earlier > 0 ? fetch_own_task(to_string(id), 10s) : std::nullopt;
-    auto own = instance_variables(
-      {id, own_host(),
-       task ? count_past_runs(*task) : static_cast<uint32_t>(earlier),
-       read_hosts(), rank()},
-      environment_);
-    own["SLURM_JOB_UID"] = std::to_string(getuid());
-    own["SLURM_JOB_GID"] = std::to_string(getgid());
-    own["SLURM_TASK_PID"] = std::to_string(getpid());
-    own["PATH"] = (folder_ / "bin").string() + ':' + get("PATH");
-    if (std::error_code ignored;
-        std::filesystem::equivalent(get(pwd_variable), ".", ignored))
-      own["PWD"] = get(pwd_variable);
-    own.merge(environment_);
-    environment_ = std::move(own);
+    return task ? count_past_runs(*task) : static_cast<uint32_t>(earlier);
   }
 
   /// Creates the submitter's TMPDIR if this node does not have it. If that
@@ -150,20 +128,13 @@ private:
            + "]; setting it to /tmp\n";
   }
 
-  /// Writes the job script and the links for Slurm's commands, and returns the
-  /// command line that runs the script.
-  result<words> prepare_script() {
-    auto names = command_names();
-    names.emplace_back("coppice");
-    auto linked = create_links(folder_ / "bin", names);
-    auto text = linked ? read_input("script", "-") : linked.error();
-    if (!text)
-      return text.error();
+  /// Writes the job script, and returns the command line that runs it.
+  result<words> prepare_script(const std::string& text) {
     auto file = folder_ / "slurm_script";
     if (std::ofstream out{file};
-        !(out << text.value()).flush() || chmod(file.c_str(), 0700) != 0)
+        !(out << text).flush() || chmod(file.c_str(), 0700) != 0)
       return error{ec::system_failure, "cannot write " + file.string()};
-    auto argv = interpreter_of(text.value());
+    auto argv = interpreter_of(text);
     // The profile may replace PATH, so the links are added after it has run.
     if (starts_login_shell(argv))
       argv.insert(
@@ -176,10 +147,7 @@ private:
   result<> serve_steps() {
     if (!environment_.contains("COPPICE_HOSTFILE"))
       return ok();
-    auto started = step_server::start(folder_, environment_);
-    if (!started)
-      return started.error();
-    server_ = started.value();
+    server_ = COPPICE_TRY(step_server::start(folder_, environment_));
     return ok();
   }
 
@@ -193,11 +161,8 @@ private:
 
   result<> open_streams() {
     auto values = file_pattern_values(environment_);
-    auto input = open_input(fill_file_pattern(
-      value_in(environment_, input_variable, "none"), values));
-    if (!input)
-      return input.error();
-    input_ = std::move(input.value());
+    input_ = COPPICE_TRY(open_input(fill_file_pattern(
+      value_in(environment_, input_variable, "none"), values)));
     auto output = fill_file_pattern(get(output_variable), values);
     error_path_ = environment_.contains(error_variable)
                     ? fill_file_pattern(get(error_variable), values)
@@ -206,10 +171,8 @@ private:
       return ok(); // `srun` follows the log of the task.
     for (auto [path, stream] :
          {std::pair{&output, &output_}, {&error_path_, &errors_}}) {
-      auto file = open_output(*path, get(open_mode_variable) == "append");
-      if (!file)
-        return file.error();
-      *stream = std::move(file.value());
+      *stream
+        = COPPICE_TRY(open_output(*path, get(open_mode_variable) == "append"));
     }
     std::cout << "the output of this job is in "
               << (std::filesystem::path{get("PWD")} / output).string()
@@ -329,6 +292,37 @@ private:
 };
 
 } // namespace
+
+result<> enter_job(variables& job, uint32_t restarts, std::string_view script) {
+  auto id = COPPICE_TRY(parse_task_id(value_in(job, "COPPICE_TASK_ID")));
+  auto rank = static_cast<uint32_t>(
+    parse_number(value_in(job, "COPPICE_RANK")).value_or(0));
+  words hosts;
+  std::ifstream file{value_in(job, "COPPICE_HOSTFILE")};
+  for (std::string line; std::getline(file, line);)
+    hosts.push_back(line);
+  auto own = instance_variables(
+    {id, own_host_name(), restarts,
+     rank == 0 ? choose_node_list(hosts, job) : hosts, rank},
+    job);
+  if (rank == 0 && !hosts.empty())
+    own[addresses_variable] = join_list(hosts);
+  own["SLURM_JOB_UID"] = std::to_string(getuid());
+  own["SLURM_JOB_GID"] = std::to_string(getgid());
+  own["SLURM_TASK_PID"] = std::to_string(getpid());
+  auto links = value_in(job, "COPPICE_ATTEMPT_FOLDER") + "/slurm/bin";
+  own["PATH"] = links + ':' + value_in(job, "PATH");
+  if (std::error_code ignored;
+      std::filesystem::equivalent(value_in(job, pwd_variable), ".", ignored))
+    own["PWD"] = value_in(job, pwd_variable);
+  own.merge(job);
+  job = std::move(own);
+  if (rank == 0)
+    job.merge(open_mpi_variables(hosts, job, script));
+  auto names = command_names();
+  names.emplace_back("coppice");
+  return create_links(links, names);
+}
 
 command_result wrap_job(session&, const words& args) {
   return job_wrapper{}.run(args);

@@ -88,11 +88,8 @@ command_result squeue(session& self, const parsed_options& command_line) {
   auto options = add_time_format(self, command_line);
   if (options.has("steps"))
     options.given.emplace_back("jobs", options.text("steps"));
-  auto filter = read_filter(options);
-  if (!filter)
-    return filter.error();
+  auto wanted = COPPICE_TRY(read_filter(options));
   self.warn(describe_without_effect(options.without_effect));
-  auto& wanted = filter.value();
   wanted.expands_arrays = options.has("array");
   if (options.has("steps"))
     wanted.states = {"RUNNING"};
@@ -116,14 +113,11 @@ command_result squeue(session& self, const parsed_options& command_line) {
                             {"format", "Format", "long", "start"});
   auto shows_host = shown.text("format").find('B') != std::string::npos
                     || shown.text("format") == "%all" || shown.has("Format");
-  if (auto added = !jobs        ? jobs.error()
-                   : shows_host ? add_hosts(self, jobs.value())
-                                : result<>{ok()};
-      !added)
-    return added.error();
+  COPPICE_TRY(!jobs        ? jobs.error()
+              : shows_host ? add_hosts(self, jobs.value())
+                           : result<>{ok()});
   if (options.has("start"))
-    if (auto added = add_start_times(self, jobs.value()); !added)
-      return added.error();
+    COPPICE_TRY(add_start_times(self, jobs.value()));
   if (options.has("long") && !options.has("noheader"))
     std::cout << format_date(std::time(nullptr), "%a %b %d %T %Y") << '\n';
   return print_table(render_queue(jobs.value(), shown));
@@ -144,11 +138,8 @@ const option_table& sacct_options() {
 command_result sacct(session& self, const parsed_options& options) {
   if (options.has("helpformat"))
     return print_table(join_list(accounting_field_names(), "\n") + '\n');
-  auto filter = read_filter(options);
-  if (!filter)
-    return filter.error();
+  auto wanted = COPPICE_TRY(read_filter(options));
   auto now = std::time(nullptr);
-  auto& wanted = filter.value();
   auto begin = parse_date(options.text("starttime", "today"), now, false);
   auto end = parse_date(options.text("endtime", "tomorrow"), now, false);
   if (!begin || !end)
@@ -165,14 +156,12 @@ command_result sacct(session& self, const parsed_options& options) {
   wanted.expands_arrays = options.has("array");
   if (wanted.users.empty() && wanted.jobs.empty() && !options.has("allusers"))
     wanted.users = {own_user()};
-  auto jobs = find_jobs(self, wanted);
-  if (!jobs)
-    return jobs.error();
+  auto jobs = COPPICE_TRY(find_jobs(self, wanted));
   // The cluster's clock may be ahead, and a tool must not miss its new job.
   if (*end < now)
-    std::erase_if(jobs.value(), [&](auto& x) { return x.submitted > *end; });
+    std::erase_if(jobs, [&](auto& x) { return x.submitted > *end; });
   return print_table(render_accounting(
-    with_batch_steps(jobs.value(), options),
+    with_batch_steps(jobs, options),
     with_default(add_time_format(self, options), "SACCT_FORMAT",
                  {"format", "brief", "long"})));
 }
@@ -190,11 +179,9 @@ const option_table& sinfo_options() {
 
 command_result sinfo(session& self, const parsed_options& options) {
   self.warn(describe_without_effect(options.without_effect));
-  auto cluster = self.complete_nodes();
-  if (!cluster)
-    return cluster.error();
+  auto cluster = COPPICE_TRY(self.complete_nodes());
   return print_table(render_partitions(
-    cluster.value(),
+    cluster,
     with_default(options, "SINFO_FORMAT",
                  {"format", "Format", "long", "summarize", "list-reasons"})));
 }

@@ -4,8 +4,10 @@
 #include "apps/slurm/resource_limits.hpp"
 
 #include "config/slurm/job_values.hpp"
+#include "config/slurm/job_variables.hpp"
 
 #include <sys/resource.h>
+#include <sys/stat.h>
 
 namespace coppice::slurm {
 
@@ -28,9 +30,21 @@ variables own_limits() {
   return out;
 }
 
-void set_own_limits(std::string_view list) {
+void export_own_limits(variables& job) {
+  words limits;
+  for (auto& [name, value] : own_limits())
+    limits.push_back(name + '=' + value);
+  job[limits_variable] = join_list(limits);
+  auto mask = umask(0);
+  umask(mask);
+  job[umask_variable] = std::to_string(mask);
+}
+
+void set_own_limits(const variables& job) {
+  umask(static_cast<mode_t>(
+    parse_number(value_in(job, umask_variable)).value_or(022)));
   variables wanted;
-  for (auto& entry : split_list(list))
+  for (auto& entry : split_list(value_in(job, limits_variable)))
     wanted[entry.substr(0, entry.find('='))]
       = entry.substr(entry.find('=') + 1);
   for (auto [name, resource] : limit_names) {

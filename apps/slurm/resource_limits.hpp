@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// Passes the soft resource limits of a submitter on to a job.
+// Passes soft resource limits and the umask on to a job or a step.
 
 #pragma once
 
@@ -12,8 +12,10 @@ namespace coppice::slurm {
 /// Returns the soft limits of this process, by names such as STACK.
 variables own_limits();
 
-/// Sets the soft limits in a list such as `STACK=8388608,NOFILE=1024`, but none
-/// above its hard limit.
-void set_own_limits(std::string_view list);
+/// Writes the soft limits and the umask of this process into *job*.
+void export_own_limits(variables& job);
+
+/// Sets the umask and the soft limits in *job*, but none above its hard limit.
+void set_own_limits(const variables& job);
 
 } // namespace coppice::slurm

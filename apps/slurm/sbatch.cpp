@@ -11,7 +11,7 @@
 #include "config/slurm/job_spec.hpp"
 #include "config/slurm/job_step.hpp"
 #include "config/slurm/job_variables.hpp"
-#include "planning/format_needs.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/spelling.hpp"
@@ -52,8 +52,7 @@ result<job_script> read_job_script(const parsed_options& options) {
   auto text = read_input("script", file);
   if (!text)
     return error{ec::conflict, "Unable to open file " + file};
-  if (auto okay = check_script(text.value()); !okay)
-    return okay.error();
+  COPPICE_TRY(check_script(text.value()));
   if (args.empty())
     return job_script{"sbatch", text.value(), {}};
   return job_script{file, text.value(), {args.begin() + 1, args.end()}, true};
@@ -61,11 +60,9 @@ result<job_script> read_job_script(const parsed_options& options) {
 
 result<words> find_task_ids(session& self, job_filter filter) {
   filter.keeps_arrays_whole = true;
-  auto jobs = find_jobs(self, filter);
-  if (!jobs)
-    return jobs.error();
+  auto jobs = COPPICE_TRY(find_jobs(self, filter));
   words out;
-  for (auto& x : jobs.value())
+  for (auto& x : jobs)
     out.push_back(to_string(x.task));
   return out;
 }
@@ -91,7 +88,7 @@ result<submitter> describe_submitter(session& self) {
   return submitter{
     own_user(),
     getuid(),
-    own_host(),
+    own_host_name(),
     folder,
     mask,
     own_environment(),
@@ -130,6 +127,9 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
   auto& exec = *spec.mutable_exec();
   if (exec.limits().ByteSizeLong() > 0)
     exec.mutable_env()->erase(limits_variable);
+  for (auto& text : args.value().texts("private-env"))
+    (*exec.mutable_env())[slurm_masked_variable]
+      += text.substr(0, text.find('=')) + ',';
   for (auto& [name, value] : exec.env())
     exec.mutable_private_env()->erase(name);
   for (auto& name : exec.secrets())
@@ -155,23 +155,17 @@ result<proto::NodesReply> nodes_for_job(session& self,
 result<proto::TaskSpec> build_spec(session& self, const parsed_options& options,
                                    const job_script& script,
                                    const directives& lines) {
-  auto who = describe_submitter(self);
-  auto cluster = who ? nodes_for_job(self, options) : who.error();
-  auto job = cluster
-               ? translate_job(options, script, who.value(), cluster.value())
-               : cluster.error();
-  if (!job)
-    return job.error();
-  auto& spec = job.value().spec;
+  auto who = COPPICE_TRY(describe_submitter(self));
+  auto cluster = COPPICE_TRY(nodes_for_job(self, options));
+  auto job = COPPICE_TRY(translate_job(options, script, who, cluster));
+  auto& spec = job.spec;
   spec.set_product(self.cluster().value()->connection().product);
-  if (auto okay = lines.coppice.empty() ? result<>{ok()}
-                                        : add_own_options(lines.coppice, spec);
-      !okay)
-    return okay.error();
-  for (auto& warnings : {lines.warnings, job.value().warnings})
+  COPPICE_TRY(lines.coppice.empty() ? result<>{ok()}
+                                    : add_own_options(lines.coppice, spec));
+  for (auto& warnings : {lines.warnings, job.warnings})
     for (auto& text : warnings)
       self.warn(text);
-  for (auto& text : isatty(STDERR_FILENO) != 0 ? job.value().notes : words{})
+  for (auto& text : isatty(STDERR_FILENO) != 0 ? job.notes : words{})
     self.warn(text);
   if (auto folder = options.text("chdir", ".");
       access(folder.c_str(), F_OK) != 0)
@@ -183,37 +177,28 @@ result<proto::TaskSpec> build_spec(session& self, const parsed_options& options,
 /// Returns the id of the new task, or `nullopt` after it has printed why not.
 std::optional<task_id> submit_job(session& self, const proto::TaskSpec& spec) {
   auto& ctx = *self.cluster().value();
-  auto code = exit_code::success;
-  proto::SubmitReply::Item item;
-  if (!ctx.expect_format(format_needed_by(spec), code)
-      || !start_with_items(ctx, spec, item, code))
+  auto item = start_with_items(ctx, spec);
+  if (!item)
     return std::nullopt;
-  return parse_task_id(item.id()).value();
+  return parse_task_id(item.value().id()).value();
 }
 
 /// Waits for a job, and returns the highest exit code of its elements.
 command_result await_job(session& self, const task_id& id) {
-  auto ctx = self.cluster();
-  if (!ctx)
-    return ctx.error();
-  const client::long_wait wait{ctx.value()->cluster()};
+  auto ctx = COPPICE_TRY(self.cluster());
+  const client::long_wait wait{ctx->cluster()};
   proto::Request request;
   request.mutable_get()->add_ids(to_string(id));
   request.mutable_get()->set_wait_ms(2'000);
   for (auto has_finished = false; !has_finished;) {
-    auto reply = self.ask(request);
-    if (!reply)
-      return reply.error();
-    has_finished
-      = std::ranges::all_of(reply.value().get().items(), [](auto& x) {
-          return !x.has_task() || has_ended(x.task().state());
-        });
+    auto reply = COPPICE_TRY(self.ask(request));
+    has_finished = std::ranges::all_of(reply.get().items(), [](auto& x) {
+      return !x.has_task() || has_ended(x.task().state());
+    });
   }
-  auto jobs = find_jobs(self, {.jobs = {{id}}, .ended_since = 0});
-  if (!jobs)
-    return jobs.error();
-  uint64_t code = jobs.value().empty() ? 1 : 0;
-  for (auto& x : jobs.value())
+  auto jobs = COPPICE_TRY(find_jobs(self, {.jobs = {{id}}, .ended_since = 0}));
+  uint64_t code = jobs.empty() ? 1 : 0;
+  for (auto& x : jobs)
     if (x.state != "COMPLETED")
       code = std::max<uint64_t>(
         {code, 1,
@@ -225,25 +210,19 @@ command_result await_job(session& self, const task_id& id) {
 } // namespace
 
 command_result sbatch(session& self, const parsed_options& command_line) {
-  auto script = read_job_script(command_line);
-  auto lines = script ? read_directives(script.value().text) : script.error();
-  auto combined
-    = lines ? combine_options(lines.value(), own_environment(), command_line)
-            : lines.error();
-  auto spec = combined ? build_spec(self, combined.value(), script.value(),
-                                    lines.value())
-                       : combined.error();
-  if (!spec)
-    return spec.error();
-  auto& options = combined.value();
+  auto script = COPPICE_TRY(read_job_script(command_line));
+  auto lines = COPPICE_TRY(read_directives(script.text));
+  auto options
+    = COPPICE_TRY(combine_options(lines, own_environment(), command_line));
+  auto spec = COPPICE_TRY(build_spec(self, options, script, lines));
   if (options.has("test-only")) {
-    self.report("Job would use "
-                + std::to_string(spec.value().weight()
-                                 * std::max(spec.value().exec().nodes(), 1u))
-                + " processors; it was not submitted");
+    self.report(
+      "Job would use "
+      + std::to_string(spec.weight() * std::max(spec.exec().nodes(), 1u))
+      + " processors; it was not submitted");
     return 0;
   }
-  auto id = submit_job(self, spec.value());
+  auto id = submit_job(self, spec);
   if (!id)
     return 1;
   if (!options.has("quiet"))
@@ -257,11 +236,9 @@ command_result srun_as_job(session& self, const parsed_options& options) {
     return error{ec::conflict,
                  "--jobid works only inside that job; use 'coppice exec'"};
   auto [job, step] = split_srun_options(options);
-  auto spec = build_spec(
+  auto spec = COPPICE_TRY(build_spec(
     self, job, {options.arguments[0], "#!/bin/sh\nexec srun \"$@\"\n", step},
-    {});
-  if (!spec)
-    return spec.error();
+    {}));
   if (struct stat input{};
       fstat(STDIN_FILENO, &input) == 0
       && (S_ISFIFO(input.st_mode) || S_ISREG(input.st_mode))
@@ -269,11 +246,13 @@ command_result srun_as_job(session& self, const parsed_options& options) {
     self.warn("the job does not get this standard input; use --input FILE");
   std::signal(SIGINT, SIG_DFL); // A shell ignores it in the background.
   run_follower follower{*self.cluster().value()};
+  if (!follower.prepare(spec))
+    return 1;
   // Make SIGTERM and SIGHUP cancel the job, as Ctrl-C does.
   for (auto signal : {SIGTERM, SIGHUP})
     if (std::signal(signal, [](int) { raise(SIGINT); }) == SIG_IGN)
       std::signal(signal, SIG_IGN);
-  auto id = submit_job(self, spec.value());
+  auto id = submit_job(self, spec);
   if (id && !options.has("quiet"))
     self.report("job " + job_number(*id) + " queued and waiting for resources");
   return id ? static_cast<int>(follower.follow(to_string(*id), true)) : 1;

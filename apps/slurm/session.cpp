@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 #include <iostream>
 
@@ -49,11 +48,9 @@ result<proto::Reply> session::ask(proto::Request request) {
 result<proto::NodesReply> session::nodes() {
   proto::Request request;
   request.mutable_nodes();
-  auto reply = ask(std::move(request));
-  if (!reply)
-    return reply.error();
-  auto& list = *reply.value().mutable_nodes();
-  if (is_incomplete(reply.value())
+  auto reply = COPPICE_TRY(ask(std::move(request)));
+  auto& list = *reply.mutable_nodes();
+  if (is_incomplete(reply)
       && std::ranges::none_of(list.nodes(), &proto::Node::worker))
     return complete_nodes(client_options{}.persistence);
   return std::move(list);
@@ -61,12 +58,10 @@ result<proto::NodesReply> session::nodes() {
 
 result<proto::NodesReply>
 session::complete_nodes(std::chrono::milliseconds timeout) {
-  auto ctx = cluster();
-  auto reply = checked_reply(
-    ctx ? ask_complete_nodes(ctx.value()->cluster(), timeout) : ctx.error());
-  if (!reply)
-    return reply.error();
-  return std::move(*reply.value().mutable_nodes());
+  auto* ctx = COPPICE_TRY(cluster());
+  auto reply
+    = COPPICE_TRY(checked_reply(ask_complete_nodes(ctx->cluster(), timeout)));
+  return std::move(*reply.mutable_nodes());
 }
 
 void session::report(const std::string& text) const {
@@ -92,12 +87,6 @@ std::string own_user() {
     return name;
   auto* entry = getpwuid(getuid());
   return entry ? entry->pw_name : std::to_string(getuid());
-}
-
-std::string own_host() {
-  std::array<char, 256> name{};
-  gethostname(name.data(), name.size() - 1);
-  return name.data();
 }
 
 std::filesystem::path job_folder() {

@@ -51,8 +51,6 @@ variables own_environment();
 /// Returns the user's login; inside a job, that of its submitter.
 std::string own_user();
 
-std::string own_host();
-
 /// Returns the folder that the wrapper has made for the job that this process
 /// belongs to; empty outside of a job.
 std::filesystem::path job_folder();
@@ -95,11 +93,24 @@ command_result write_batch_script(session& self, const words& args);
 /// Runs `srun` outside of a job: submits one, and follows it.
 command_result srun_as_job(session& self, const parsed_options& options);
 
+/// Adds Slurm's variables to the environment *job* of a wrapper, and creates
+/// the links to Slurm's commands.
+/// @param script What the job runs, in case it chooses Open MPI's interfaces.
+result<> enter_job(variables& job, uint32_t restarts, std::string_view script);
+
 /// Runs the script on standard input as a job. Every task that `sbatch` submits
 /// runs this wrapper.
 /// @param args The task's script, `job_mark`, the name of the job's script, and
 ///             its arguments.
 command_result wrap_job(session& self, const words& args);
+
+/// Runs a rank of a task with `mpi`.
+/// @param args The processes for each node, the number of the stop signal, and
+///             the command.
+command_result wrap_mpi(const words& args);
+
+/// Replaces this process with the mpirun of such a task, unless that fails.
+error exec_mpirun(const words& command, variables job);
 
 /// Stands in for an `srun` on another node of the job: passes on input and
 /// signals, prints its output, and exits with its code.

@@ -8,6 +8,7 @@
 #include "config/slurm/job_variables.hpp"
 #include "config/slurm/node_table.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fstream>
 #include <iostream>
@@ -24,8 +25,7 @@ command_result show_jobs(session& self, const words& names,
     std::cerr << "slurm_load_jobs error: " << jobs.error().message << '\n';
     return 1;
   }
-  if (auto added = jobs ? add_hosts(self, jobs.value()) : jobs.error(); !added)
-    return added.error();
+  COPPICE_TRY(jobs ? add_hosts(self, jobs.value()) : jobs.error());
   for (auto& x : jobs.value())
     std::cout << render_job_details(x, options);
   if (jobs.value().empty())
@@ -36,12 +36,11 @@ command_result show_jobs(session& self, const words& names,
 command_result show_places(session& self, const words& args, bool shows_nodes,
                            bool is_one_line) {
   auto names = expand_hosts(join_list(args));
-  auto cluster = names ? self.complete_nodes()
-                       : error{ec::invalid_argument, "host list is invalid"};
-  if (!cluster)
-    return cluster.error();
-  auto details = (shows_nodes ? node_details : partition_details)(
-    cluster.value(), is_one_line);
+  auto cluster
+    = COPPICE_TRY(names ? self.complete_nodes()
+                        : error{ec::invalid_argument, "host list is invalid"});
+  auto details
+    = (shows_nodes ? node_details : partition_details)(cluster, is_one_line);
   for (auto& name : *names)
     if (!details.contains(name)) {
       std::cout << (shows_nodes ? "Node " : "Partition ") << printable(name)
@@ -79,7 +78,7 @@ command_result show_config() {
 
 command_result show_entity(session& self, const words& args,
                            const parsed_options& options) {
-  auto entity = args.empty() ? "" : lower_case(args[0]);
+  auto entity = args.empty() ? "" : to_lower(args[0]);
   words rest{args.begin() + (args.empty() ? 0 : 1), args.end()};
   if (auto equals = entity.find('='); equals != entity.npos)
     rest.push_back(args[0].substr(equals + 1));
@@ -98,16 +97,13 @@ command_result show_entity(session& self, const words& args,
 }
 
 command_result write_batch_script(session& self, const words& args) {
-  if (args.size() < 2 || args.size() > 3
-      || lower_case(args[0]) != "batch_script")
+  if (args.size() < 2 || args.size() > 3 || to_lower(args[0]) != "batch_script")
     return error{ec::invalid_argument,
                  "Coppice can write only batch_script JOB [FILE]"};
-  auto jobs = find_named(self, {args[1]},
-                         {.ended_since = 0, .keeps_arrays_whole = true});
-  auto task = jobs ? get_task_of(self, jobs.value()[0]) : jobs.error();
-  if (!task)
-    return task.error();
-  auto& script = task.value().spec().exec().stdin();
+  auto jobs = COPPICE_TRY(find_named(
+    self, {args[1]}, {.ended_since = 0, .keeps_arrays_whole = true}));
+  auto task = COPPICE_TRY(get_task_of(self, jobs[0]));
+  auto& script = task.spec().exec().stdin();
   auto file = args.size() > 2 ? args[2] : "slurm-" + args[1] + ".sh";
   if (file == "-")
     std::cout << script;

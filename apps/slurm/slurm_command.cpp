@@ -56,22 +56,19 @@ constexpr slurm_command slurm_commands[] = {
 
 command_result run_parsed(session& self, const slurm_command& x,
                           const words& args) {
-  auto options = parse_options(args, x.options(), x.runs_program);
-  if (!options)
-    return options.error();
-  if (options.value().has("version"))
+  auto options = COPPICE_TRY(parse_options(args, x.options(), x.runs_program));
+  if (options.has("version"))
     std::cout << slurm_version << '\n';
-  else if (options.value().has("help") || options.value().has("usage"))
+  else if (options.has("help") || options.has("usage"))
     std::cout << "Usage: " << x.name << " [options] " << x.synopsis << '\n'
               << describe_options(x.options())
               << "\nThis is Coppice. See reference/slurm.md in its manual.\n";
   else if (!x.runs_program && x.synopsis[0] == '\0'
-           && !options.value().arguments.empty())
+           && !options.arguments.empty())
     return error{ec::invalid_argument,
-                 "Unrecognized option: "
-                   + in_quotes(options.value().arguments[0])};
+                 "Unrecognized option: " + in_quotes(options.arguments[0])};
   else
-    return x.run(self, options.value());
+    return x.run(self, options);
   return 0;
 }
 
@@ -82,13 +79,17 @@ command_result dispatch(session& self, const std::string& name,
     return run_parsed(self, *x, args);
   if (name == "wrap")
     return wrap_job(self, args);
+  if (name == "mpi")
+    return wrap_mpi(args);
+  if (name == "mpirun" && !args.empty())
+    return exec_mpirun(args, own_environment());
   if (name == "reach")
     return reach_node(self, args);
   if (name == "relay")
     return relay_step(args);
   if (name == "link" && args.size() == 1 && !args[0].starts_with('-')) {
-    auto linked = create_links(args[0], command_names());
-    return linked ? command_result{0} : linked.error();
+    COPPICE_TRY(create_links(args[0], command_names()));
+    return command_result{0};
   }
   auto wants_help = name == "--help" || name == "-h";
   (wants_help ? std::cout : std::cerr) << slurm_help;

@@ -9,6 +9,7 @@
 #include "config/slurm/batch_script.hpp"
 #include "config/slurm/job_values.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -95,15 +96,13 @@ private:
                              const std::map<char, std::string>& values) {
     auto name = options_.text("input", "all");
     auto only = parse_number(name);
-    if (lower_case(name) != "all" && only != task)
+    if (to_lower(name) != "all" && only != task)
       return open_input(only ? "none" : fill_file_pattern(name, values));
     if (only || plan_.tasks == 1)
       return unique_fd{};
-    auto ends = create_pipe();
-    if (!ends)
-      return ends.error();
-    inputs_.push_back(std::move(ends.value().second));
-    return std::move(ends.value().first);
+    auto ends = COPPICE_TRY(create_pipe());
+    inputs_.push_back(std::move(ends.second));
+    return std::move(ends.first);
   }
 
   /// @param stream 1 or 2.
@@ -114,32 +113,27 @@ private:
     auto path = fill_file_pattern(pattern, values);
     auto appends = appends_output(options_, job_environment_)
                    || (is_part_ && is_shared_output(pattern));
-    auto file = lower_case(pattern) == "all"
+    auto file = to_lower(pattern) == "all"
                   ? unique_fd{fcntl(stream, F_DUPFD_CLOEXEC, 3)}
                   : open_output(path, !opened_.insert(path).second || appends);
     if (!file || !options_.has("label"))
       return file;
-    auto ends = create_pipe();
-    if (!ends)
-      return ends.error();
+    auto ends = COPPICE_TRY(create_pipe());
     auto number = std::to_string(task);
     number.insert(0, std::to_string(plan_.tasks - 1).size() - number.size(),
                   ' ');
-    labellers_.emplace_back(copy_with_label, std::move(ends.value().first),
+    labellers_.emplace_back(copy_with_label, std::move(ends.first),
                             std::move(file.value()), number + ": ");
-    return std::move(ends.value().second);
+    return std::move(ends.second);
   }
 
   result<> start_task(uint32_t task, const variables& environment) {
     auto values = file_pattern_values(environment);
-    auto input = input_of(task, values);
-    auto output = input ? output_of(task, 1, values) : input.error();
-    auto errors = output ? output_of(task, 2, values) : output.error();
-    if (!errors)
-      return errors.error();
+    auto input = COPPICE_TRY(input_of(task, values));
+    auto output = COPPICE_TRY(output_of(task, 1, values));
+    auto errors = COPPICE_TRY(output_of(task, 2, values));
     auto argv = options_.arguments;
-    const std::array streams{input.value().get(), output.value().get(),
-                             errors.value().get()};
+    const std::array streams{input.get(), output.get(), errors.get()};
     auto pid = start_program(argv, environment, streams);
     // After PATH, Slurm looks for the program in the working folder.
     if (!pid && argv[0].find('/') == std::string::npos
@@ -246,29 +240,27 @@ command_result srun(session& self, const parsed_options& command_line) {
     return error{ec::conflict, "No command given to execute."};
   if (job_folder().empty())
     return srun_as_job(self, options);
-  auto plan = plan_step(options, own_environment());
-  auto registry = plan ? step_registry::open_in(job_folder()) : plan.error();
-  if (!registry)
-    return registry.error();
+  auto plan = COPPICE_TRY(plan_step(options, own_environment()));
+  auto registry = COPPICE_TRY(step_registry::open_in(job_folder()));
   if (auto folder = options.text("chdir", "."); chdir(folder.c_str()) != 0)
     return error{ec::system_failure,
                  "cannot enter " + folder + ": " + std::strerror(errno)};
   if (auto part = parse_step_part(value_in(own_environment(), part_variable))) {
     follow_parent();
-    set_own_limits(value_in(own_environment(), limits_variable));
-    return step_runner{self, options, plan.value()}.run(*part);
+    set_own_limits(own_environment());
+    return step_runner{self, options, plan}.run(*part);
   }
-  for (auto& text : plan.value().warnings)
+  for (auto& text : plan.warnings)
     self.warn(text);
-  auto parts = await_resources(self, options, plan.value(), registry.value());
+  auto parts = await_resources(self, options, plan, registry);
   block_signals();
-  auto step = registry.value().add_step();
+  auto step = registry.add_step();
   for (auto& part : parts)
     part.step = step;
   if (parts[0].ranks != std::vector{own_rank()})
-    return run_parts(options, plan.value(), parts);
+    return run_parts(options, plan, parts);
   return run_local_part([&] {
-    return step_runner{self, options, plan.value()}.run(parts[0]);
+    return step_runner{self, options, plan}.run(parts[0]);
   });
 }
 

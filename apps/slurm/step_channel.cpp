@@ -38,14 +38,11 @@ std::string& step_channel::output() {
 result<> step_channel::receive(std::string_view bytes) {
   reader_.append(bytes);
   for (;;) {
-    auto frame = reader_.next();
+    auto frame = COPPICE_TRY(reader_.next());
     if (!frame)
-      return frame.error();
-    if (!frame.value())
       return ok();
     proto::StepFrame x;
-    if (!x.ParseFromArray(frame.value()->data(),
-                          static_cast<int>(frame.value()->size()))
+    if (!x.ParseFromArray(frame->data(), static_cast<int>(frame->size()))
         || x.number() > received_ + 1 || x.acknowledged() > sent_)
       return error{
         ec::protocol_violation,

@@ -74,8 +74,7 @@ public:
         return finish(static_cast<int>(x->exit_code()));
       if (pump_.is_connected() || pump_.channel.next())
         continue;
-      if (auto okay = session_ > 0 ? end_session() : begin_session(); !okay)
-        return okay.error();
+      COPPICE_TRY(session_ > 0 ? end_session() : begin_session());
     }
   }
 
@@ -105,15 +104,12 @@ private:
     pump_.connect(unique_fd{ends[0]});
     const unique_fd theirs{ends[1]};
     errors_ = unique_fd{memfd_create("errors", MFD_CLOEXEC)};
-    auto pid = start_program(
+    session_ = COPPICE_TRY(start_program(
       {job_folder() / "bin" / "coppice", "exec", "--no-terminal",
        value_in(job_, "COPPICE_TASK_ID") + '/' + rank_, "--", "/bin/sh", "-c",
        R"(exec "$COPPICE_PROGRAM" slurm relay "$@")", "relay",
        value_in(job_, "COPPICE_ATTEMPT"), name_},
-      job_, {theirs.get(), theirs.get(), errors_.get()});
-    if (!pid)
-      return pid.error();
-    session_ = pid.value();
+      job_, {theirs.get(), theirs.get(), errors_.get()}));
     began_at_ = clock::now();
     return ok();
   }
@@ -196,12 +192,10 @@ command_result relay_step(const words& args) {
   if (args.size() != 2 || args[0] != value_in(job, "COPPICE_ATTEMPT"))
     return error{ec::conflict,
                  "the step belongs to another attempt of the job"};
-  auto socket = connect_to_step(
+  auto socket = COPPICE_TRY(connect_to_step(
     std::filesystem::path{value_in(job, "COPPICE_ATTEMPT_FOLDER")} / "slurm",
-    args[1]);
-  if (!socket)
-    return socket.error();
-  auto fd = socket.value().release();
+    args[1]));
+  auto fd = socket.release();
   std::thread{[fd] {
     read_chunks(STDIN_FILENO,
                 [&](auto bytes) { return write_fully(fd, bytes); });

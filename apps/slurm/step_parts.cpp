@@ -7,6 +7,7 @@
 #include "apps/slurm/resource_limits.hpp"
 #include "config/slurm/job_values.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <sys/prctl.h>
 #include <sys/wait.h>
@@ -84,27 +85,23 @@ private:
       = file_pattern_values(task_environment(options_, job_, plan_, first, 0));
     for (auto* name : {"output", "error"})
       if (auto pattern = options_.text(name, "all");
-          lower_case(pattern) != "all" && is_shared_output(pattern))
-        if (auto file = open_output(fill_file_pattern(pattern, values),
-                                    appends_output(options_, job_));
-            !file)
-          return file.error();
+          to_lower(pattern) != "all" && is_shared_output(pattern))
+        COPPICE_TRY(open_output(fill_file_pattern(pattern, values),
+                                appends_output(options_, job_)));
     return ok();
   }
 
   result<unique_fd> input_of(const step_part& part) {
     auto name = options_.text("input", "all");
     auto only = parse_number(name);
-    if (lower_case(name) != "all"
+    if (to_lower(name) != "all"
         && !(only
              && std::ranges::count(tasks_of_part(plan_, part.index), *only)
                   > 0))
       return open_input("none");
-    auto ends = create_pipe();
-    if (!ends)
-      return ends.error();
-    inputs_.push_back(std::move(ends.value().second));
-    return std::move(ends.value().first);
+    auto ends = COPPICE_TRY(create_pipe());
+    inputs_.push_back(std::move(ends.second));
+    return std::move(ends.first);
   }
 
   result<> start(const step_part& part) {
@@ -117,17 +114,11 @@ private:
     std::ranges::move(srun_arguments(options_), std::back_inserter(argv));
     auto environment = job_;
     environment[part_variable] = to_string(part);
-    words limits;
-    for (auto& [limit, value] : own_limits())
-      limits.push_back(limit + '=' + value);
-    environment[limits_variable] = join_list(limits);
-    auto input = input_of(part);
+    export_own_limits(environment);
+    auto input = COPPICE_TRY(input_of(part));
     auto pid
-      = input ? start_program(argv, environment, {input.value().get(), -1, -1})
-              : input.error();
-    if (!pid)
-      return pid.error();
-    running_.insert(pid.value());
+      = COPPICE_TRY(start_program(argv, environment, {input.get(), -1, -1}));
+    running_.insert(pid);
     return ok();
   }
 
@@ -157,8 +148,7 @@ bool is_shared_output(std::string_view pattern) {
 }
 
 bool appends_output(const parsed_options& options, const variables& job) {
-  return lower_case(
-           options.text("open-mode", value_in(job, open_mode_variable)))
+  return to_lower(options.text("open-mode", value_in(job, open_mode_variable)))
     .starts_with('a');
 }
 

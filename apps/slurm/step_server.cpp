@@ -126,22 +126,20 @@ private:
   result<pid_t> start_srun(const proto::StepStart& x) {
     std::array<unique_fd, 3> streams;
     for (uint32_t i = 0; i < streams.size(); ++i) {
-      auto ends = create_pipe();
-      if (!ends)
-        return ends.error();
-      auto& [from, to] = ends.value();
+      auto [from, to] = COPPICE_TRY(create_pipe());
       streams.at(i) = std::move(i == STDIN_FILENO ? from : to);
       (i == STDIN_FILENO ? pump_.sinks : pump_.sources)[i]
         = std::move(i == STDIN_FILENO ? to : from);
     }
-    words argv{folder_ / "bin" / "srun"};
-    argv.insert(argv.end(), x.arguments().begin(), x.arguments().end());
     variables caller;
     for (auto& entry : x.environment())
       caller[entry.substr(0, entry.find('='))]
         = entry.substr(entry.find('=') + 1);
+    words argv{folder_ / "bin" / "srun"};
+    for (auto& word : x.arguments())
+      argv.push_back(with_paths_of_node(word, caller, *node_));
     return start_program(
-      argv, environment_on_node(std::move(caller), *node_),
+      argv, environment_on_node(caller, *node_),
       {streams[0].get(), streams[1].get(), streams[2].get()});
   }
 
@@ -217,13 +215,11 @@ struct step_server::state {
 
 result<step_server> step_server::start(const std::filesystem::path& folder,
                                        variables environment) {
-  auto listener = open_step_socket(folder, bind);
-  if (!listener)
-    return listener.error();
+  auto listener = COPPICE_TRY(open_step_socket(folder, bind));
   auto x = std::make_shared<state>();
   x->folder = folder;
   x->environment = std::make_shared<variables>(std::move(environment));
-  x->listener = std::move(listener.value());
+  x->listener = std::move(listener);
   // Nobody can connect before `listen`.
   if (chmod((folder / step_socket_name).c_str(), 0600) != 0
       || listen(x->listener.get(), SOMAXCONN) != 0

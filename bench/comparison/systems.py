@@ -13,6 +13,7 @@ import time
 from collections.abc import Callable, Iterator
 
 from file_work import large_in_coppice, large_in_restic, large_in_rsync, small_in_coppice
+from pipeline_work import pipeline_in_coppice, pipeline_in_snakemake
 from processes import figures_of, free_port, idle_cost, output_of, seconds_of, server
 
 SLOTS = 4
@@ -22,6 +23,7 @@ COMMANDS = 2_000
 LARGE_MIB = 1_024
 CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30, "pooled": 200, "imports": 200}
 JOBS = 200
+SAMPLES = 300
 SLURM_WORK = pathlib.Path(__file__).resolve().with_name("slurm_work.sh")
 SLURM_WORKS = "sbatch", "elements"
 
@@ -94,6 +96,10 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
             return figures_of("env", f"COPPICE_ADDRESS=127.0.0.1:{port}", f"PATH={os.getcwd()}/bin:/usr/bin:/bin",
                               SLURM_WORK, work, setup.count(JOBS))
 
+    def pipeline() -> list[float]:
+        with node(port=(port := free_port())) as (pid, _):
+            return pipeline_in_coppice(binary, port, pid, setup.count(SAMPLES))
+
     def idle() -> list[float]:
         with node() as (pid, _):
             return idle_cost(pid, setup.count(4))
@@ -110,7 +116,8 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         "data": commands("--input=input", "--", "/bin/true", files=1, size=200_000_000),
         "large": lambda: large_in_coppice(binary, setup.count(LARGE_MIB) << 20),
         "small": lambda: small_in_coppice(binary, 10 * setup.count(10_000)),
-        "failover": driven("failover", 5), "idle": idle, **{x: functools.partial(calls, x) for x in CALLS},
+        "pipeline": pipeline, "failover": driven("failover", 5), "idle": idle,
+        **{x: functools.partial(calls, x) for x in CALLS},
         **{x: functools.partial(jobs, x) for x in SLURM_WORKS}})
 
 
@@ -173,6 +180,9 @@ def peers(setup: Setup) -> list[System]:
                {x: functools.partial(map_in_python, setup, "dask", x) for x in CALLS}),
         slurm(setup, "One node, with accounting in MariaDB, and a scheduler without delays: `batch_sched_delay=0,"
               "sched_interval=1,sched_min_interval=0`. The time is from the first submit to the last end."),
+        System("Snakemake", version_of("snakemake"), f"`--cores {SLOTS} --scheduler greedy`, in one local folder. It "
+               "syncs nothing, and copies no files.",
+               {"pipeline": lambda: pipeline_in_snakemake(SLOTS, setup.count(SAMPLES))}),
         System("rsync", version_of("rsync"), "`rsync --fsync` to three local folders. Nothing is named by its hash.",
                {"large": lambda: large_in_rsync(setup.count(LARGE_MIB) << 20)}),
         System("restic", lambda: output_of("restic", "version").partition(" compiled")[0],

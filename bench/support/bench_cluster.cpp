@@ -5,7 +5,7 @@
 
 #include "bench/support/workload.hpp"
 #include "runtime/os/wall_clock.hpp"
-#include "runtime/task/product_route.hpp"
+#include "runtime/request/product_route.hpp"
 #include "tls/keyring.hpp"
 #include "tls/renewal.hpp"
 

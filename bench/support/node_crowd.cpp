@@ -7,6 +7,7 @@
 #include "runtime/health/health_limits.hpp"
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/release.hpp"
 
 #include <caf/io/middleman.hpp>
 #include <caf/stateful_actor.hpp>
@@ -272,6 +273,7 @@ size_t crowd::add(const std::string& address) {
   proto::NodeCard card;
   card.set_address(address.empty() ? door.address() : address);
   card.set_worker(true);
+  card.set_version(std::string{oldest_supported_release});
   auto fleet = number % living_.size();
   ++living_[fleet];
   if (fleets_ > 0)

@@ -118,7 +118,7 @@ std::string proxy_to(const std::string& servers, uint16_t from,
 std::string installed(const std::string& binary) {
   if (!fs::exists(binary))
     throw std::runtime_error{"there is no " + binary
-                             + "; scripts/install-bench-dependencies gets it"};
+                             + "; scripts/install/bench-dependencies gets it"};
   return binary;
 }
 

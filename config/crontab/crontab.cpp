@@ -12,7 +12,7 @@
 #include "runtime/calendar/cron.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -328,15 +328,13 @@ void warn_of_place(imported_crontab& out) {
 
 result<imported_crontab> import_crontab(std::string_view text,
                                         const crontab_options& options) {
-  if (auto product = parse_name(options.product); !product)
-    return product.error();
+  COPPICE_TRY(parse_name(options.product));
   if (text.size() > max_crontab_bytes)
     return refuse_file(options, "is too large for a crontab: it has more than "
                                   + show_size(max_crontab_bytes));
-  auto decoded = decode_lines(text);
-  auto lines = read_lines(decoded);
-  if (auto okay = check(lines, options); !okay)
-    return okay.error();
+  auto converted = convert_old_line_ends(text);
+  auto lines = read_lines(converted);
+  COPPICE_TRY(check(lines, options));
   crontab_writer writer{
     options, options.has_users.value_or(has_user_column(lines, options.file))};
   for (auto& line : lines) {

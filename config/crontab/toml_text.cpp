@@ -4,6 +4,7 @@
 #include "config/crontab/toml_text.hpp"
 
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -12,17 +13,9 @@ namespace coppice {
 
 namespace {
 
-constexpr std::string_view hex_digits = "0123456789ABCDEF";
-
 /// TOML allows tabs, and no other control characters, outside of escapes.
 bool is_control(char c) {
   return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == '\x7F';
-}
-
-void add_hex(char c, std::string& out) {
-  auto byte = static_cast<unsigned char>(c);
-  out += hex_digits[byte >> 4];
-  out += hex_digits[byte & 0xF];
 }
 
 std::string escaped(std::string_view text) {
@@ -34,8 +27,7 @@ std::string escaped(std::string_view text) {
     } else if (c == '\n') {
       out += "\\n";
     } else if (is_control(c)) {
-      out += "\\u00";
-      add_hex(c, out);
+      out += "\\u00" + to_upper(to_hex({&c, 1}));
     } else {
       out += c;
     }
@@ -68,8 +60,7 @@ std::string toml_comment(std::string_view text) {
   while (!text.empty()) {
     auto size = first_utf8(text).size;
     if (size == 0 || is_control(text[0])) {
-      out += "\\x";
-      add_hex(text[0], out);
+      out += "\\x" + to_upper(to_hex(text.substr(0, 1)));
       size = 1;
     } else {
       out += text.substr(0, size);

@@ -4,8 +4,8 @@
 #include "config/definitions/definition_changes.hpp"
 
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/text/strings.hpp"
 
-#include <boost/algorithm/string/join.hpp>
 #include <google/protobuf/util/message_differencer.h>
 
 #include <map>
@@ -22,6 +22,8 @@ using google::protobuf::Message;
 /// Returns the key that sets the field *x* in a definition file.
 /// @param prefix Path of the field's message in a spec, if it is part of one.
 std::string key_of(const FieldDescriptor& x, const std::string& prefix) {
+  if (prefix == "split." && (x.name() == "stored_items" || x.name() == "count"))
+    return "table";
   auto key = key_for_field(prefix + x.name());
   return key.empty() ? x.name() : std::string{key};
 }
@@ -69,7 +71,7 @@ std::vector<std::string> describe_changes(const Message& old,
     keys.erase("kind"); // The kind follows from the other keys.
   if (keys.empty())
     return {};
-  return {"changes " + boost::algorithm::join(keys, ", ")};
+  return {"changes " + join(keys, ", ")};
 }
 
 std::vector<std::string> describe_changes(proto::Flow old, proto::Flow x) {

@@ -43,8 +43,8 @@ void read_root(toml_reader& in, const toml_value& root,
 
 result<> check_schedule_times(const proto::Schedule& x,
                               const calendar_finder& find) {
-  auto times = schedule::make(x, find);
-  return times ? times.value().check_use() : times.error();
+  auto times = COPPICE_TRY(schedule::make(x, find));
+  return times.check_use();
 }
 
 /// Replaces control characters in an error message; a quoted key may have them.
@@ -79,17 +79,13 @@ result<> check_definitions(const proto::DefinitionCommand& change) {
     return error{x.code, path + x.message};
   };
   for (auto& x : change.put_calendars())
-    if (auto okay = check_calendar(x); !okay)
-      return okay;
+    COPPICE_TRY(check_calendar(x));
   for (auto& x : change.put()) {
-    if (auto plan = plan_flow(x); !plan)
-      return plan.error();
+    COPPICE_TRY(plan_flow(x));
     if (auto okay = check_schedule_times(x.trigger(), find);
         x.has_trigger() && !okay)
       return refuse("trigger.", okay.error());
-    if (auto okay = check_new_definition(x, [](auto&) { return nullptr; });
-        !okay)
-      return okay;
+    COPPICE_TRY(check_new_definition(x, [](auto&) { return nullptr; }));
   }
   for (auto& x : change.put_triggers()) {
     auto path = "trigger." + x.name() + ".";
@@ -126,8 +122,8 @@ void erase_key(toml_value& table, std::string_view key) {
 bool extends_default(std::string_view option) {
   return std::ranges::any_of(task_option_table(), [&](auto& x) {
     return x.key == option
-           && (x.form == task_option::shape::list
-               || x.form == task_option::shape::table);
+           && (x.value.shape == option_shape::list
+               || x.value.shape == option_shape::table);
   });
 }
 

@@ -8,6 +8,7 @@
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/flow/job_inputs.hpp"
 #include "runtime/json/proto_json.hpp"
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/split_spec.hpp"
 
 #include <google/protobuf/struct.pb.h>
@@ -32,7 +33,7 @@ constexpr std::array<std::pair<std::string_view, proto::RunIf>, 6> run_if_names{
   }};
 
 /// Reads a number, a text, or a list.
-toml_reader::key_reader split(toml_reader& in, proto::FlowJob& job) {
+toml_reader::key_reader split_reader(toml_reader& in, proto::FlowJob& job) {
   return [&in, &job](auto& key, auto& x) {
     if (!x.is_array())
       return in.text([&](auto& y) { job.set_split(y); })(key, x);
@@ -49,7 +50,7 @@ toml_reader::key_readers job_key_readers(toml_reader& in, proto::FlowJob& job) {
     {"run_if", in.word<proto::RunIf>(run_if_names, "rule",
                                      [&](auto x) { job.set_run_if(x); })},
     {"when", in.texts([&](auto x) { job.add_when(x); })},
-    {"split", split(in, job)},
+    {"split", split_reader(in, job)},
     {"table", in.text([&](auto x) { job.set_table(x); })},
     {"split_files",
      [&in, &task](auto& key, auto& x) {
@@ -59,6 +60,11 @@ toml_reader::key_readers job_key_readers(toml_reader& in, proto::FlowJob& job) {
          input.set_is_split(true);
        })(key, x);
      }},
+    {"table_comments", in.flag([&](auto x) { job.set_table_comments(x); })},
+    {"each", in.texts([&](auto x) { job.add_each(x); })},
+    {"piece_name",
+     in.text([&](auto x) { task.mutable_split()->set_piece_name(x); })},
+    {"reuse", in.flag([&](auto x) { task.set_reuse(x); })},
     {"max_failed",
      in.text([&](auto x) { task.mutable_split()->set_max_failed(x); })},
     {"approve", in.flag([&](auto x) { job.set_approve(x); })},
@@ -98,6 +104,11 @@ void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
   task.finish(path);
   if (auto* y = find_key(x, "split_files"); y && !task.is_command())
     in.refuse(path + ".split_files", *y, "only a command or a script has it");
+  if (auto* y = find_key(x, "piece_name"); y && runs_flow)
+    in.refuse(path + ".piece_name", *y, "a job that runs a flow has no pieces");
+  // The default reaches only the jobs that can have it.
+  if (!find_key(x, "reuse") && !check_reuse(job.task()))
+    job.mutable_task()->clear_reuse();
   read_job_inputs(job, default_inputs);
   if (has_work(job.task()))
     return;
@@ -113,13 +124,12 @@ void read_job(toml_reader& in, const toml_value& x, const toml_value* defaults,
 
 toml_reader::key_readers flow_reader::keys() {
   auto& flow = out_;
-  // Each run must end, so the timeout cannot be disabled.
   constexpr std::chrono::milliseconds shortest{1};
   return {
     {"flow", in_.text([&](auto x) { flow.set_name(x); })},
     {"result", in_.text([&](auto x) { flow.set_result(x); })},
     {"parameters", in_.texts_by_name(*flow.mutable_parameters())},
-    {"timeout", in_.duration(shortest, [&] { return flow.mutable_timeout(); })},
+    {"timeout", in_.duration({}, [&] { return flow.mutable_timeout(); })},
     {"keep", in_.duration(shortest, [&] { return flow.mutable_keep(); })},
     {"attempts", in_.count(1, 1'000, [&](auto x) { flow.set_attempts(x); })},
     {"priority", priority_key(in_, [&](auto x) { flow.set_priority(x); })},

@@ -16,17 +16,17 @@ namespace coppice {
 namespace {
 
 toml_reader::key_reader option_key_reader(toml_reader& in,
-                                          const task_option& option,
+                                          const option_field& option,
                                           proto::TaskSpec& to) {
   return [&in, &option, &to](const std::string& key, const toml_value& x) {
     auto assign = [&](const std::string& text) {
-      if (auto okay = option.assign(to, text); !okay)
+      if (auto okay = assign_option(option, text, to); !okay)
         in.refuse(key, x, okay.error().message);
     };
-    if (option.form == task_option::shape::single
-        || option.form == task_option::shape::flag)
+    if (option.value.shape == option_shape::single
+        || option.value.shape == option_shape::flag)
       return in.text(assign)(key, x);
-    if (option.form == task_option::shape::list)
+    if (option.value.shape == option_shape::list)
       return in.texts(assign)(key, x);
     toml_reader::text_map all;
     in.texts_by_name(all)(key, x);
@@ -55,7 +55,8 @@ void task_reader::read_defaults(const toml_value& defaults) {
     keys.emplace_back(
       option.key,
       option_key_reader(
-        in_, option, option.is_for_commands && !is_command() ? unused : out_));
+        in_, option, is_for_commands(option) && !is_command() ? unused : out_));
+  keys.emplace_back("reuse", in_.flag([this](auto x) { out_.set_reuse(x); }));
   in_.each(defaults, "defaults", keys);
   // A job's `image` replaces a default `setup`, and its `setup` replaces a
   // default `image`.
@@ -74,7 +75,7 @@ toml_reader::key_readers task_reader::keys() {
   auto out = work_key_readers();
   for (auto& option : task_option_table())
     out.emplace_back(option.key,
-                     option.is_for_commands && !is_command()
+                     is_for_commands(option) && !is_command()
                        ? in_.ignore("only a command or a script has it")
                        : option_key_reader(in_, option, out_));
   return out;

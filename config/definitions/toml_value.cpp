@@ -5,7 +5,7 @@
 
 #include "config/definitions/toml_library.hpp"
 #include "config/definitions/toml_limits.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -74,14 +74,12 @@ void read_as_written(std::string_view text, std::vector<toml_value*> unread) {
 }
 
 toml_value parse_values(std::string_view text) {
-  // toml++ does not count a byte order mark as a column.
-  constexpr std::string_view mark = "\uFEFF";
   auto root = toml::parse(text);
   toml_value out;
   std::vector<toml_value*> unread;
   take_value(root, out, unread);
-  read_as_written(text.substr(text.starts_with(mark) ? mark.size() : 0),
-                  std::move(unread));
+  // toml++ does not count a byte order mark as a column.
+  read_as_written(without_byte_order_mark(text), std::move(unread));
   return out;
 }
 
@@ -126,12 +124,13 @@ std::string hint_for(std::string_view line) {
 
 } // namespace
 
-result<toml_value> parse_toml(std::string_view bytes, const std::string& file) {
+result<toml_value> parse_toml(std::string_view written,
+                              const std::string& file) {
   auto refuse = [&file](size_t line, const std::string& what) {
     return error{ec::invalid_argument,
                  file + ":" + std::to_string(line) + ": " + what};
   };
-  auto text = decode_lines(bytes);
+  auto text = convert_old_line_ends(written);
   if (auto at = first_invalid_utf8(text); at < text.size())
     return refuse(line_number_at(text, at),
                   "is not valid UTF-8; save the file as UTF-8");

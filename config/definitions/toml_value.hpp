@@ -38,10 +38,11 @@ struct toml_value {
   }
 };
 
-/// Parses TOML in UTF-8 or UTF-16.
+/// Parses TOML in UTF-8.
 /// @param file Name of the file in messages.
-/// @returns `invalid_argument` with file and line if *bytes* are not TOML, or
-///          exceed the `toml_limits`.
-result<toml_value> parse_toml(std::string_view bytes, const std::string& file);
+/// @returns `invalid_argument` with file and line if *written* is not TOML, or
+///          exceeds the `toml_limits`.
+result<toml_value> parse_toml(std::string_view written,
+                              const std::string& file);
 
 } // namespace coppice

@@ -4,10 +4,8 @@
 #include "config/environments/conda_file.hpp"
 
 #include "runtime/text/printable.hpp"
+#include "runtime/text/strings.hpp"
 
-#include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/join.hpp>
-#include <boost/algorithm/string/trim.hpp>
 #include <sys/utsname.h>
 #include <yaml-cpp/yaml.h>
 
@@ -58,7 +56,7 @@ result<conda_plan> read_explicit_list(const std::string& text,
   out.is_locked = true;
   std::istringstream lines{text};
   for (std::string line; std::getline(lines, line);) {
-    boost::algorithm::trim(line);
+    line = trim(line, ascii_white_space);
     // conda-lock writes "# pip NAME @ URL", or "# pip NAME === VERSION".
     if (line.starts_with(pip_mark)
         && (line.find(" @ ") != line.npos || line.find("==") != line.npos))
@@ -126,9 +124,8 @@ result<conda_plan> read_conda_lock(const YAML::Node& packages,
       open.emplace(text_at(x, "name"), x);
   }
   if (!platform.empty() && !platforms.contains(std::string{platform}))
-    return wrong_platform(
-      platforms.empty() ? "nothing" : boost::algorithm::join(platforms, ", "),
-      platform);
+    return wrong_platform(platforms.empty() ? "nothing" : join(platforms, ", "),
+                          platform);
   std::string list = "@EXPLICIT\n";
   while (!open.empty())
     add_in_order(std::string{open.begin()->first}, open, 0, list);
@@ -145,7 +142,7 @@ std::string name_in_spec(std::string spec) {
   return spec.find_first_of("/*^") != spec.npos || spec.starts_with("__")
              || spec.ends_with(".conda") || spec.ends_with(".tar.bz2")
            ? ""
-           : boost::algorithm::to_lower_copy(spec);
+           : to_lower(spec);
 }
 
 result<> read_pip_section(const YAML::Node& section, conda_plan& out) {
@@ -170,8 +167,7 @@ result<YAML::Node> read_dependencies(const YAML::Node& all, conda_plan& out) {
     auto key
       = x.IsMap() && x.size() == 1 ? x.begin()->first.as<std::string>("") : "";
     if (key == "pip") {
-      if (auto okay = read_pip_section(x["pip"], out); !okay)
-        return okay.error();
+      COPPICE_TRY(read_pip_section(x["pip"], out));
     } else if (x.IsScalar() || key.starts_with("sel(")) {
       for_conda.push_back(x);
     } else if (!x.IsNull()) {

@@ -7,6 +7,7 @@
 #include "config/environments/conda_file.hpp"
 #include "runtime/spec/environment.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -63,8 +64,8 @@ const toml_value* toml_member(const toml_value* table, std::string_view name) {
 std::string normal_package_name(std::string_view requirement) {
   std::string out;
   for (auto c : requirement) {
-    if (auto byte = static_cast<unsigned char>(c); std::isalnum(byte) != 0)
-      out += static_cast<char>(std::tolower(byte));
+    if (std::isalnum(static_cast<unsigned char>(c)) != 0)
+      out += to_lower(c);
     else if (c != '-' && c != '_' && c != '.')
       break;
     else if (!out.ends_with('-'))

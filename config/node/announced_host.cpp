@@ -5,18 +5,11 @@
 
 #include "runtime/os/endpoints.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
 
 namespace coppice {
 
 namespace {
-
-endpoints endpoints_of(const host_port& x) {
-  auto found = resolve_host(x.host, x.port, std::chrono::milliseconds{500});
-  return found ? found.value() : endpoints{};
-}
 
 /// Chooses an address or host name of this machine that other nodes can reach.
 std::string host_of_machine(const node_config& x, bool has_ipv6) {
@@ -26,12 +19,11 @@ std::string host_of_machine(const node_config& x, bool has_ipv6) {
   auto managers = x.worker.managers;
   managers.resize(std::min<size_t>(managers.size(), 3));
   for (auto& manager : managers)
-    for (auto& there : endpoints_of(manager))
+    for (auto& there : addresses_of(manager.host, manager.port))
       if (auto here = source_for(there); here && is_usable(*here))
         return here->host();
-  char name[256] = {};
-  ::gethostname(name, sizeof(name) - 1);
-  if (std::ranges::any_of(endpoints_of({name, 0}), is_usable))
+  auto name = own_host_name();
+  if (std::ranges::any_of(addresses_of(name), is_usable))
     return name;
   auto own = own_endpoints();
   return !own.empty() && is_usable(own.front()) ? own.front().host() : name;

@@ -7,6 +7,7 @@
 #include "config/node/values.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -148,17 +149,12 @@ result<command_line> parse_command_line(std::string_view text) {
 }
 
 result<std::vector<std::string>> parse_words(std::string_view text) {
-  auto line = parse_command_line(text);
-  if (!line)
-    return line.error();
-  return std::move(line.value().words);
+  auto line = COPPICE_TRY(parse_command_line(text));
+  return std::move(line.words);
 }
 
 std::string join_words(const std::vector<std::string>& words) {
-  std::string out;
-  for (auto& word : words)
-    out += (out.empty() ? "" : " ") + quote_word(word);
-  return out;
+  return join(words, " ", quote_word);
 }
 
 } // namespace coppice

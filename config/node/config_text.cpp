@@ -69,7 +69,8 @@ std::string config_text(const node_outline& x) {
        "# Tasks at a time; by default, the number of cores.\n#slots = 4\n"
        "# GPUs for tasks: a list such as 0,1, or auto for all.\n#gpus = none\n"
        "# The account for commands, if the node runs as root. Members need "
-       "one.\n#user = nobody\n";
+       "one.\n"
+    << (x.user.empty() ? "#user = nobody" : "user = " + x.user) << '\n';
   return out.str();
 }
 

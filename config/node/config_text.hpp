@@ -23,6 +23,8 @@ struct node_outline {
   host_port address{};
   std::string cluster = node_config{}.cluster.name;
   bool is_manager = true;
+  /// `worker.user`; empty for none.
+  std::string user{};
 };
 
 /// Returns the file, with comments.

@@ -6,13 +6,13 @@
 #include "config/node/replica_records.hpp"
 #include "files/chunks/chunk_folder.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <fstream>
 #include <functional>
@@ -56,12 +56,9 @@ std::optional<uint64_t> read_number(const fs::path& file) {
   auto text = read_file(file);
   if (!text)
     return std::nullopt;
-  uint64_t x = 0;
-  auto end = text.value().data() + text.value().size();
-  auto [at, err] = std::from_chars(text.value().data(), end, x);
-  if (err != std::errc{} || std::string_view(at, end) != "\n")
-    return std::nullopt;
-  return x;
+  std::string_view rest = text.value();
+  auto x = take_number<uint64_t>(rest);
+  return rest == "\n" ? x : std::nullopt;
 }
 
 /// Replaces *name* so that a crash leaves the old number or the new one.
@@ -70,10 +67,11 @@ result<> write_number(const fs::path& dir, const char* name, uint64_t x) {
 }
 
 /// Returns whether *name* may be left of a half-created data folder. Chunks
-/// prove themselves, so a new manager can start with those of a former one.
+/// prove themselves, so a new manager can start with those of a former one. A
+/// mount point has lost+found.
 bool is_of_creation(const std::string& name) {
   return name == lock_file_name || name == chunks_folder_name
-         || name == std::string{version_file} + ".tmp";
+         || name == "lost+found" || name == std::string{version_file} + ".tmp";
 }
 
 /// Returns whether *name* may be left of an unfinished restore, or of a data
@@ -130,9 +128,8 @@ result<> check_version(const fs::path& file) {
   if (*version < data_format)
     return refuse(
       ec::corrupt_store, file.parent_path(),
-      "was written by a trial version of Coppice, format "
-        + std::to_string(*version)
-        + ", which later versions cannot read: choose another folder");
+      "has the format " + std::to_string(*version)
+        + ", which no release of Coppice reads: choose another folder");
   return ok();
 }
 
@@ -187,8 +184,7 @@ bool is_data_folder(const fs::path& dir) {
 }
 
 result<> create_data_folder(const fs::path& dir) {
-  if (auto checked = check_data_folder(dir); !checked)
-    return checked;
+  COPPICE_TRY(check_data_folder(dir));
   std::error_code err;
   if (fs::exists(dir / version_file, err) && !has_lost_version(dir))
     return ok();
@@ -198,15 +194,13 @@ result<> create_data_folder(const fs::path& dir) {
                   "cannot be created: " + err.message());
   if (made) // Payloads of tasks are private.
     fs::permissions(dir, fs::perms::owner_all, err);
-  if (auto done = write_number(dir, version_file, data_format); !done)
-    return done;
+  COPPICE_TRY(write_number(dir, version_file, data_format));
   auto parent = fs::absolute(dir, err).lexically_normal().parent_path();
   return err ? ok() : sync_folder(parent);
 }
 
 result<uint64_t> member_number(const fs::path& dir, uint32_t tag) {
-  if (auto mended = mend_member(dir); !mended)
-    return mended.error();
+  COPPICE_TRY(mend_member(dir));
   auto file = dir / member_file_name;
   std::error_code err;
   if (fs::exists(file, err)) {
@@ -221,8 +215,7 @@ result<uint64_t> member_number(const fs::path& dir, uint32_t tag) {
     return *stored;
   }
   auto drawn = uint64_t{tag} << 32 | std::random_device{}();
-  if (auto done = write_number(dir, member_file_name, drawn); !done)
-    return done.error();
+  COPPICE_TRY(write_number(dir, member_file_name, drawn));
   return drawn;
 }
 
@@ -237,8 +230,7 @@ result<uint64_t> next_incarnation(const fs::path& dir,
   auto wall = std::chrono::duration_cast<milliseconds>(since_epoch).count();
   auto next
     = std::max(last + 1, static_cast<uint64_t>(std::max<int64_t>(wall, 0)));
-  if (auto done = write_number(dir, incarnation_file, next); !done)
-    return done.error();
+  COPPICE_TRY(write_number(dir, incarnation_file, next));
   return next;
 }
 
@@ -290,12 +282,10 @@ result<fs::path> begin_restore(const fs::path& dir) {
 
 result<> finish_restore(const fs::path& dir) {
   auto groups = dir / restoring_folder;
-  if (auto done = sync_folder(groups); !done)
-    return done;
+  COPPICE_TRY(sync_folder(groups));
   if (rename(groups.c_str(), (dir / groups_folder_name).c_str()) != 0)
     return storage_error(groups, "cannot be renamed");
-  if (auto done = sync_folder(dir); !done)
-    return done;
+  COPPICE_TRY(sync_folder(dir));
   std::error_code err;
   auto parent = fs::absolute(dir, err).lexically_normal().parent_path();
   return err ? ok() : sync_folder(parent);

@@ -28,10 +28,8 @@ option optional_unless_keyword(heading x, const char* value_name,
     [=](std::string_view text) -> result<std::optional<T>> {
       if (text == word)
         return std::optional<T>{};
-      auto value = parse(text);
-      if (!value)
-        return value.error();
-      return std::optional<T>{std::move(value.value())};
+      auto value = COPPICE_TRY(parse(text));
+      return std::optional<T>{std::move(value)};
     },
     [=](const std::optional<T>& value) {
       return value ? print(*value) : std::string{word};
@@ -86,7 +84,9 @@ void add_file_limits(std::vector<option>& xs) {
   size_or_auto(
     {"files.max_total",
      "Maximum size of all files on the managers. 'auto' is half of the "
-     "smallest manager's disk, and at least 10GiB."},
+     "smallest manager's disk, and at least 10GiB. Results outlast "
+     "history.keep while the store has less than half of this size; for that, "
+     "'auto' is 1TiB with files.store."},
     [](auto& x) -> auto& { return x.files.max_total_bytes; });
   xs.push_back(optional_unless_keyword<std::chrono::milliseconds>(
     {"files.grace", "How long files are kept once no task or definition refers "

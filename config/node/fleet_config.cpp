@@ -7,7 +7,6 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/os/gpu_devices.hpp"
 #include "runtime/spec/idempotency_key.hpp"
-#include "runtime/text/text_decoder.hpp"
 #include "tls/invitation.hpp"
 
 #include <algorithm>
@@ -20,8 +19,7 @@ namespace {
 result<proto::Invitation> read_fleet_invitation(std::string_view text) {
   // The file may also contain what `coppice tls invite` printed on standard
   // error.
-  auto lines = decode_text(text);
-  auto x = tls::parse_invitation(lines.substr(0, lines.find("\ncoppice: ")));
+  auto x = tls::parse_invitation(text.substr(0, text.find("\ncoppice: ")));
   if (x && x.value().holder().kind() != proto::Identity::FLEET)
     return error{ec::invalid_argument,
                  "that invitation is for " + describe(x.value().holder())

@@ -253,7 +253,7 @@ struct node_config {
     /// Number of shards for the tasks; it can be raised, never lowered.
     uint32_t shards = 1;
     /// How long all managers must run a newer version before the cluster uses
-    /// what older ones do not know.
+    /// its new features.
     ms upgrade_after{std::chrono::hours{1}};
   };
 
@@ -293,6 +293,8 @@ struct node_config {
     uid_range member_uids{1'900'000'000, 1'900'065'535};
     /// For each member; 0 means a quarter of the machine's process ids.
     uint32_t member_processes = 0;
+    /// Patterns of variable names; see `command_rights::passed_variables`.
+    std::vector<std::string> pass_env;
     /// See `leave_limits`.
     ms idle_exit{0};
     ms lifetime{0};

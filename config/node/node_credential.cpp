@@ -9,8 +9,6 @@
 #include "runtime/os/endpoints.hpp"
 #include "runtime/os/wall_clock.hpp"
 
-#include <unistd.h>
-
 #include <set>
 #include <string>
 
@@ -58,8 +56,7 @@ bool has_credential(const node_config& x) {
 tls::host_list hosts_of(const node_config& x) {
   if (!x.node.roles.gateway)
     return {};
-  char name[256] = {};
-  ::gethostname(name, sizeof(name) - 1);
+  auto name = own_host_name();
   std::set<std::string> all{name, x.node.id, "localhost", "127.0.0.1", "::1"};
   for (auto& place :
        {std::optional{x.http.listen}, x.http.dashboard, x.http.public_listen}) {
@@ -90,18 +87,11 @@ result<> check_holder(const node_config& x, const proto::Identity& holder) {
 }
 
 result<node_security> load_security(const node_config& x) {
-  if (auto okay = check_file_options(x); !okay)
-    return okay.error();
-  auto rights = load_rights(x);
-  if (!rights)
-    return rights.error();
-  node_security out{std::move(rights.value()), nullptr, nullptr};
-  if (has_credential(x)) {
-    auto keys = load_keyring(x);
-    if (!keys)
-      return keys.error();
-    out.keys = std::move(keys.value());
-  }
+  COPPICE_TRY(check_file_options(x));
+  auto rights = COPPICE_TRY(load_rights(x));
+  node_security out{std::move(rights), nullptr, nullptr};
+  if (has_credential(x))
+    out.keys = COPPICE_TRY(load_keyring(x));
   if (x.http.certificate.empty() || !x.node.roles.gateway)
     return out;
   auto web = tls::web_certificate::open(

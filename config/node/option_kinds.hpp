@@ -29,12 +29,10 @@ template <class Field, class Parse, class Print>
 option make(heading x, const char* value_name, std::string allowed, Field field,
             Parse parse, Print print) {
   auto assign = [=](node_config& config, std::string_view text) -> result<> {
-    auto parsed = parse(text);
-    if (!parsed)
-      return parsed.error();
+    auto parsed = COPPICE_TRY(parse(text));
     auto& target = field(config);
     using type = std::remove_reference_t<decltype(target)>;
-    target = static_cast<type>(std::move(parsed).value());
+    target = static_cast<type>(std::move(parsed));
     return ok();
   };
   auto show = [=](const node_config& config) { return print(field(config)); };
@@ -106,10 +104,8 @@ option file_or_none(heading x, Field field) {
 inline result<std::optional<host_port>> parse_port_or_none(std::string_view x) {
   if (x == "none")
     return std::optional<host_port>{};
-  auto place = parse_host_port(x);
-  if (!place)
-    return place.error();
-  return std::optional{place.value()};
+  auto place = COPPICE_TRY(parse_host_port(x));
+  return std::optional{place};
 }
 
 inline std::string show_port_or_none(const std::optional<host_port>& x) {

@@ -9,6 +9,9 @@
 #include "config/node/values.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
 
@@ -48,9 +51,10 @@ void add_node(std::vector<option>& xs) {
     [](const host_port& x) { return x.host.empty() ? "" : to_string(x); }));
   xs.push_back(yes_or_no(
     {"node.insecure",
-     "Trusts everyone who connects without TLS. A node without a credential "
-     "needs this if other machines can reach node.listen. A node with a "
-     "credential needs it only while its cluster switches to TLS."},
+     "Trusts everyone who connects without TLS, instead of only root and the "
+     "node's user. A node without a credential needs this if other machines "
+     "can reach node.listen. A node with a credential needs it only while its "
+     "cluster switches to TLS."},
     [](auto& x) -> auto& { return x.node.insecure; }));
   xs.back().is_switch = true;
   xs.push_back(file_or_none(
@@ -113,7 +117,7 @@ void add_tls(std::vector<option>& xs) {
     [](auto& x) -> auto& { return x.http.plain; }));
   xs.push_back(yes_or_no(
     {"http.anonymous",
-     "Whether users of the gateway's own machine need no token while the "
+     "Whether root and the node's user need no token on loopback while the "
      "cluster has none."},
     [](auto& x) -> auto& { return x.http.anonymous; }));
   xs.push_back(make(
@@ -142,12 +146,7 @@ void add_tls(std::vector<option>& xs) {
                   "certificate, separated by commas. The node's id, host name "
                   "and listen addresses are always included."},
     "LIST", "", [](auto& x) -> auto& { return x.tls.hosts; }, parse_hosts,
-    [](const std::vector<std::string>& hosts) {
-      std::string out;
-      for (auto& host : hosts)
-        out += (out.empty() ? "" : ", ") + host;
-      return out;
-    }));
+    [](const std::vector<std::string>& hosts) { return join(hosts, ", "); }));
 }
 
 void add_data(std::vector<option>& xs) {
@@ -184,8 +183,10 @@ void add_task(std::vector<option>& xs) {
      "Time between SIGTERM and SIGKILL for a cancelled command."},
     {0ms, 1h}, [](auto& x) -> auto& { return x.task.term_grace; }));
   xs.push_back(duration(
-    {"history.keep", "How long a task and its attempts are kept after the task "
-                     "ends. They are always kept for at least dedupe.window."},
+    {"history.keep",
+     "How long a task and its attempts are kept after the task "
+     "ends. They are always kept for at least dedupe.window. A task with "
+     "stored outputs or a checkpoint stays until its space is needed."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.history.keep; }));
   xs.push_back(duration(
     {"history.firings",
@@ -335,10 +336,7 @@ result<> assign_managers(node_config& x, std::string_view text) {
   x.cluster.managers.clear();
   if (x.cluster.has_saved_managers)
     return ok();
-  auto list = parse_managers(text);
-  if (!list)
-    return list.error();
-  x.cluster.managers = std::move(list.value());
+  x.cluster.managers = COPPICE_TRY(parse_managers(text));
   return ok();
 }
 
@@ -391,10 +389,8 @@ void add_worker(std::vector<option>& xs) {
     [](std::string_view x) -> result<std::optional<uint64_t>> {
       if (x == "auto")
         return std::optional<uint64_t>{};
-      auto bytes = parse_size(x, {0, 1'024 * TiB});
-      if (!bytes)
-        return bytes.error();
-      return std::optional{bytes.value()};
+      auto bytes = COPPICE_TRY(parse_size(x, {0, 1'024 * TiB}));
+      return std::optional{bytes};
     },
     [](const std::optional<uint64_t>& x) {
       return x ? show_size(*x) : "auto";
@@ -421,8 +417,8 @@ void add_worker(std::vector<option>& xs) {
      "enough to stop by then. 0s means no limit."},
     {0s, 24h * 365}, [](auto& x) -> auto& { return x.worker.lifetime; }));
   xs.push_back(duration(
-    {"worker.logs_keep",
-     "How long the log output of an attempt is kept after the attempt ends."},
+    {"worker.logs_keep", "How long the worker keeps its copy of the log output "
+                         "of an attempt after the attempt ends."},
     {1s, 24h * 3650}, [](auto& x) -> auto& { return x.worker.logs_keep; }));
   xs.push_back(size(
     {"worker.logs_max",
@@ -469,6 +465,16 @@ void add_worker(std::vector<option>& xs) {
      "root. By default, the user who runs the node."},
     "NAME", "", [](auto& x) -> auto& { return x.worker.user; }, parse_name,
     [](const std::string& x) { return x; }));
+  xs.push_back(make(
+    {"worker.pass_env",
+     "Variables of the node that commands get although they run as another "
+     "user, separated by commas; * stands for any text. Paths, locale, "
+     "proxies, and GPU and network settings are always passed."},
+    "LIST", "", [](auto& x) -> auto& { return x.worker.pass_env; },
+    parse_variable_patterns,
+    [](const std::vector<std::string>& names) {
+      return fmt::format("{}", fmt::join(names, ", "));
+    }));
   xs.push_back(yes_or_no(
     {"worker.run_as_owner",
      "Whether each command runs under the Unix account that an admin has set "

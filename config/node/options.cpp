@@ -13,6 +13,7 @@
 #include "runtime/spec/environment.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <boost/program_options.hpp>
@@ -90,11 +91,11 @@ result<std::string> read_config(const std::filesystem::path& file) {
   text.resize(static_cast<size_t>(in.gcount()));
   if (text.size() > limit)
     return fail("is larger than 1 MiB: not a config file");
-  return text;
+  return read_user_text(std::move(text), file.string() + ":");
 }
 
-/// Keeps using data that an earlier version stored in a folder named exactly as
-/// the value was written, with its quotes or `~`.
+/// Keeps using data in a folder that is named exactly as the value was written,
+/// with its quotes or `~`.
 void find_former_data(node_config& config, const setting& x) {
   auto& former = x.written.empty() ? x.value : x.written;
   auto& dir = config.data.dir;
@@ -102,7 +103,7 @@ void find_former_data(node_config& config, const setting& x) {
     return;
   config.doubts.push_back(
     x.origin + ": the data of this node is in " + in_quotes("./" + former)
-    + ", because earlier versions used the value literally; it stays there "
+    + ", which is the value taken literally; it stays there "
       "until you stop the node and move that folder to "
     + in_quotes(dir.string()));
   dir = former;
@@ -124,10 +125,8 @@ result<> apply(node_config& config, const setting& x) {
 }
 
 result<> apply_all(node_config& config, const std::vector<setting>& xs) {
-  for (auto& x : xs) {
-    if (auto done = apply(config, x); !done)
-      return done;
-  }
+  for (auto& x : xs)
+    COPPICE_TRY(apply(config, x));
   return ok();
 }
 
@@ -135,10 +134,7 @@ result<> apply_all(node_config& config, const std::vector<setting>& xs) {
 result<> apply_file(node_config& config, std::vector<setting> xs) {
   auto own = std::stable_partition(xs.begin(), xs.end(),
                                    [](auto& x) { return !is_of_service(x); });
-  auto services = parse_services({own, xs.end()}, config.doubts);
-  if (!services)
-    return services.error();
-  config.services = std::move(services.value());
+  config.services = COPPICE_TRY(parse_services({own, xs.end()}, config.doubts));
   if (own != xs.end())
     config.origins["service"] = own->origin;
   xs.erase(own, xs.end());
@@ -168,19 +164,13 @@ result<> check_fits_twice(const node_config& x, named_duration small,
 }
 
 result<> check_durations(const node_config& x) {
-  auto raft
-    = check_fits_twice(x, {"raft.heartbeat", x.raft.heartbeat},
-                       {"raft.election_timeout", x.raft.election_timeout});
-  if (!raft)
-    return raft;
-  auto lease = check_fits_twice(x, {"keepalive.interval", x.keepalive.interval},
-                                {"lease.duration", x.lease.duration});
-  if (!lease)
-    return lease;
-  auto net = check_fits_twice(x, {"net.heartbeat", x.net.heartbeat},
-                              {"net.timeout", x.net.timeout});
-  if (!net)
-    return net;
+  COPPICE_TRY(
+    check_fits_twice(x, {"raft.heartbeat", x.raft.heartbeat},
+                     {"raft.election_timeout", x.raft.election_timeout}));
+  COPPICE_TRY(check_fits_twice(x, {"keepalive.interval", x.keepalive.interval},
+                               {"lease.duration", x.lease.duration}));
+  COPPICE_TRY(check_fits_twice(x, {"net.heartbeat", x.net.heartbeat},
+                               {"net.timeout", x.net.timeout}));
   if (x.keeper.backoff_min > x.keeper.backoff_max)
     return refuse_at(blame(x, "keeper.backoff_min", "keeper.backoff_max"),
                      "keeper.backoff_min ("
@@ -331,8 +321,7 @@ result<> validate(const node_config& x) {
     return refuse_at(x.where("worker.managers"),
                      "is missing; a node without the role manager needs the"
                      " address of a manager");
-  if (auto done = check_managers(x); !done)
-    return done;
+  COPPICE_TRY(check_managers(x));
   if (!x.services.empty() && !x.node.roles.manager)
     return refuse_at(x.where("service"),
                      "only managers can define services; write it into their "
@@ -365,27 +354,19 @@ result<node_config> load_unchecked(const std::filesystem::path& file,
     // Report missing options as missing in the file.
     for (auto key : {"node.id", "data.dir", "worker.managers"})
       config.origins[key] = file.string() + ": " + key;
-    auto text = read_config(file);
-    if (!text)
-      return text.error();
-    auto settings = parse_settings(text.value(), file.string());
-    if (!settings)
-      return settings.error();
-    config.doubts = doubts_about(settings.value());
-    if (auto done = apply_file(config, settings.value()); !done)
-      return done.error();
+    auto text = COPPICE_TRY(read_config(file));
+    auto settings = COPPICE_TRY(parse_settings(text, file.string()));
+    config.doubts = doubts_about(settings);
+    COPPICE_TRY(apply_file(config, settings));
   }
-  if (auto done = apply_all(config, overrides); !done)
-    return done.error();
+  COPPICE_TRY(apply_all(config, overrides));
   if (!config.node.join.empty()) {
     if (auto name = config.node.join.filename().string();
         name.starts_with("invite_") && name.size() > 100)
       return refuse_at(config.where("node.join"),
                        "needs the name of a file; save the invitation in one");
-    auto text = read_config(config.node.join);
-    if (auto done = text ? apply_fleet(config, text.value()) : text.error();
-        !done)
-      return done.error();
+    auto text = COPPICE_TRY(read_config(config.node.join));
+    COPPICE_TRY(apply_fleet(config, text));
   }
   return config;
 }

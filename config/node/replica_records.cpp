@@ -6,11 +6,11 @@
 #include "config/node/data_folder.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
 
 #include <cerrno>
-#include <charconv>
 #include <string_view>
 #include <vector>
 
@@ -46,13 +46,12 @@ result<> make_durable_folder(const fs::path& dir) {
 replica_records read_replica_records(const fs::path& dir) {
   replica_records out;
   for (auto& name : file_names_in(dir / records_folder_name)) {
-    uint64_t member = 0;
-    auto [dot, err]
-      = std::from_chars(name.data(), name.data() + name.size(), member);
-    if (err != std::errc{} || *dot != '.')
+    std::string_view rest = name;
+    auto member = take_number<uint64_t>(rest);
+    if (!member || !rest.starts_with('.'))
       continue;
-    out.member = member;
-    out.groups.emplace(dot + 1);
+    out.member = *member;
+    out.groups.emplace(rest.substr(1));
   }
   return out;
 }
@@ -60,8 +59,7 @@ replica_records read_replica_records(const fs::path& dir) {
 result<> record_replica(const fs::path& dir, uint64_t member,
                         const std::string& group) {
   auto folder = dir / records_folder_name;
-  if (auto made = make_durable_folder(folder); !made)
-    return made;
+  COPPICE_TRY(make_durable_folder(folder));
   auto file = folder / (std::to_string(member) + '.' + group);
   if (!unique_fd{::open(file.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)})
     return file_refusal(file, "cannot be created", errno);
@@ -86,8 +84,7 @@ result<> set_replicas_aside(const fs::path& dir, uint64_t number) {
   // Make the moves durable, and remove the marker before new replicas are
   // created. Otherwise a restart would set the new replicas aside too.
   for (auto& folder : {order, dir})
-    if (auto synced = sync_folder(folder); !synced)
-      return synced;
+    COPPICE_TRY(sync_folder(folder));
   fs::rename(
     order, dir / (std::string{damaged_folder_prefix} + std::to_string(number)),
     err);

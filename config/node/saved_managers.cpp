@@ -5,7 +5,7 @@
 
 #include "config/node/values.hpp"
 #include "runtime/os/files.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "tls/credential.hpp"
 
 #include <algorithm>
@@ -22,10 +22,8 @@ manager_list list_of_managers(
 }
 
 result<manager_list> read_managers(const std::filesystem::path& file) {
-  auto bytes = read_file(file);
-  if (!bytes)
-    return bytes.error();
-  auto text = decode_text(bytes.value());
+  auto bytes = COPPICE_TRY(read_file(file));
+  auto text = COPPICE_TRY(read_user_text(std::move(bytes), file.string()));
   auto out = parse_managers(text.substr(0, text.find_first_of("\r\n")));
   if (!out || out.value().empty())
     return error{ec::invalid_argument,

@@ -13,9 +13,9 @@
 #include "runtime/spec/environment.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <functional>
 #include <limits>
 #include <map>
@@ -50,30 +50,24 @@ assignment text(void (*set)(ServiceSpec&, std::string)) {
 assignment duration(void (*set)(ServiceSpec&, int64_t),
                     std::chrono::milliseconds least = 1ms) {
   return [set, least](ServiceSpec& x, std::string_view value) -> result<> {
-    auto parsed = parse_duration(value, {least, 24h * 3650});
-    if (!parsed)
-      return parsed.error();
-    set(x, parsed.value().count());
+    auto parsed = COPPICE_TRY(parse_duration(value, {least, 24h * 3650}));
+    set(x, parsed.count());
     return ok();
   };
 }
 
 assignment count(count_range allowed, void (*set)(ServiceSpec&, uint32_t)) {
   return [set, allowed](ServiceSpec& x, std::string_view value) -> result<> {
-    auto parsed = parse_count(value, allowed);
-    if (!parsed)
-      return parsed.error();
-    set(x, static_cast<uint32_t>(parsed.value()));
+    auto parsed = COPPICE_TRY(parse_count(value, allowed));
+    set(x, static_cast<uint32_t>(parsed));
     return ok();
   };
 }
 
 assignment yes_or_no(void (*set)(ServiceSpec&, bool)) {
   return [set](ServiceSpec& x, std::string_view value) -> result<> {
-    auto parsed = parse_bool(value);
-    if (!parsed)
-      return parsed.error();
-    set(x, parsed.value());
+    auto parsed = COPPICE_TRY(parse_bool(value));
+    set(x, parsed);
     return ok();
   };
 }
@@ -93,12 +87,10 @@ assignment choice(std::pair<const char*, T> a, std::pair<const char*, T> b,
 
 result<> set_words(google::protobuf::RepeatedPtrField<std::string>* to,
                    std::string_view value) {
-  auto words = parse_words(value);
-  if (!words)
-    return words.error();
-  if (!words.value().empty() && words.value().front().empty())
+  auto words = COPPICE_TRY(parse_words(value));
+  if (!words.empty() && words.front().empty())
     return refuse_value(value, "names no program");
-  to->Add(words.value().begin(), words.value().end());
+  to->Add(words.begin(), words.end());
   return ok();
 }
 
@@ -115,15 +107,15 @@ std::vector<std::string> items_of(std::string_view value) {
 
 /// Returns the key of a service that is an option of tasks.
 std::pair<const std::string, assignment> as_for_tasks(std::string_view key) {
-  auto option = *std::ranges::find(task_option_table(), key, &task_option::key);
-  return {option.key,
+  auto option
+    = *std::ranges::find(task_option_table(), key, &option_field::key);
+  return {std::string{key},
           [option](ServiceSpec& x, std::string_view value) -> result<> {
             auto task = task_options_of(x);
-            for (auto& item : option.form == task_option::shape::list
+            for (auto& item : option.value.shape == option_shape::list
                                 ? items_of(value)
                                 : std::vector{std::string{value}})
-              if (auto done = option.assign(task, plain_value(item)); !done)
-                return done;
+              COPPICE_TRY(assign_option(option, plain_value(item), task));
             set_task_options(task, x);
             return ok();
           }};
@@ -131,8 +123,7 @@ std::pair<const std::string, assignment> as_for_tasks(std::string_view key) {
 
 result<> set_labels(ServiceSpec& x, std::string_view value) {
   for (auto& part : items_of(value)) {
-    if (auto rule = parse_label_rule(part); !rule)
-      return rule.error();
+    COPPICE_TRY(parse_label_rule(part));
     x.add_labels(part);
   }
   return ok();
@@ -146,8 +137,7 @@ result<> set_secrets(ServiceSpec& x, std::string_view value) {
 
 result<> set_hosts(ServiceSpec& x, std::string_view value) {
   for (auto& part : items_of(value)) {
-    for (auto& y : part)
-      y = y >= 'A' && y <= 'Z' ? static_cast<char>(y - 'A' + 'a') : y;
+    part = to_lower(part);
     if (part.ends_with('.'))
       part.pop_back();
     x.add_hosts(part);
@@ -156,11 +146,8 @@ result<> set_hosts(ServiceSpec& x, std::string_view value) {
 }
 
 result<> set_gauge_limit(proto::ServiceGauge& x, std::string_view value) {
-  double number = 0;
-  auto* end = value.data() + value.size();
-  if (auto read = std::from_chars(value.data(), end, number);
-      read.ec == std::errc{} && read.ptr == end) {
-    x.set_limit(number);
+  if (auto number = parse_number<double>(value)) {
+    x.set_limit(*number);
     return ok();
   }
   auto bytes = parse_size(value, {1, uint64_t{1} << 50});
@@ -193,10 +180,8 @@ result<> set_gauge(ServiceSpec& to, const std::string& key,
 
 assignment size(size_range allowed, void (*set)(ServiceSpec&, uint64_t)) {
   return [set, allowed](ServiceSpec& x, std::string_view value) -> result<> {
-    auto parsed = parse_size(value, allowed);
-    if (!parsed)
-      return parsed.error();
-    set(x, parsed.value());
+    auto parsed = COPPICE_TRY(parse_size(value, allowed));
+    set(x, parsed);
     return ok();
   };
 }
@@ -231,6 +216,8 @@ const std::map<std::string, assignment, std::less<>>& assignments() {
     {"restart_delay",
      duration([](auto& x, auto y) { x.set_restart_delay_ms(y); }, 0ms)},
     {"regenerate", yes_or_no([](auto& x, auto y) { x.set_may_grow(!y); })},
+    {"data", choice<bool>({"keep", false}, {"cache", true},
+                          [](auto& x, auto y) { x.set_data_is_cache(y); })},
     {"working_folder", text([](auto& x, auto y) { x.set_working_folder(y); })},
     {"instances", count({1, max_service_instances},
                         [](auto& x, auto y) { x.set_instances(y); })},
@@ -365,10 +352,8 @@ parse_services(const std::vector<setting>& xs,
   std::vector<ServiceSpec> out;
   std::vector<std::string> places;
   for (auto& x : xs) {
-    auto key = parse_key(x);
-    if (!key)
-      return key.error();
-    auto& name = key.value().name;
+    auto key = COPPICE_TRY(parse_key(x));
+    auto& name = key.name;
     auto spec = std::find_if(out.begin(), out.end(),
                              [&](auto& y) { return y.name() == name; });
     if (spec == out.end()) {
@@ -376,15 +361,14 @@ parse_services(const std::vector<setting>& xs,
       spec->set_name(name);
       places.push_back(x.origin.substr(0, x.origin.rfind(':')));
     }
-    if (auto done = assign(*spec, key.value().key, x); !done)
-      return done.error();
-    if (key.value().key == "env.PORT")
+    COPPICE_TRY(assign(*spec, key.key, x));
+    if (key.key == "env.PORT")
       doubts.push_back(x.origin
                        + ": the node replaces it with the port that it "
                          "chooses, unless the service has port = none");
-    if (key.value().key == "command" || key.value().key == "health_command")
+    if (key.key == "command" || key.key == "health_command")
       warn_of_shell_syntax(x, doubts);
-    if (key.value().key == "command" && is_one_program_with_blanks(*spec))
+    if (key.key == "command" && is_one_program_with_blanks(*spec))
       doubts.push_back(x.origin + ": " + in_quotes(spec->command(0))
                        + " is taken as the name of one program; for a command "
                          "line, remove the quotes around the whole line");
@@ -411,20 +395,18 @@ parse_services(const std::vector<setting>& xs,
 result<std::vector<ServiceSpec>>
 parse_service_file(std::string_view text, const std::string& name,
                    std::vector<std::string>& doubts) {
-  auto settings = parse_settings(text, name);
-  if (!settings)
-    return settings.error();
-  for (auto& x : settings.value())
+  auto settings = COPPICE_TRY(parse_settings(text, name));
+  for (auto& x : settings)
     if (!is_of_service(x))
       return error{ec::invalid_argument,
                    x.origin
                      + ": does not belong to a service; this file may only "
                        "have sections [service.NAME]"};
-  if (settings.value().empty())
+  if (settings.empty())
     return error{ec::invalid_argument,
                  name + ": there is no section [service.NAME]"};
-  doubts = doubts_about(settings.value());
-  return parse_services(settings.value(), doubts);
+  doubts = doubts_about(settings);
+  return parse_services(settings, doubts);
 }
 
 } // namespace coppice

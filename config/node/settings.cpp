@@ -5,7 +5,7 @@
 
 #include "config/node/quoting.hpp"
 #include "runtime/text/spelling.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <map>
@@ -98,12 +98,10 @@ std::vector<std::string> doubts_about(const std::vector<setting>& xs) {
 
 result<std::vector<setting>> parse_settings(std::string_view text,
                                             const std::string& name) {
-  auto decoded = decode_text(text);
   settings_parser parser{name};
-  for (auto rest = std::string_view{decoded}; !rest.empty();) {
+  for (auto rest = text; !rest.empty();) {
     auto line = rest.substr(0, rest.find_first_of("\r\n"));
-    if (auto done = parser.parse_line(line); !done)
-      return done.error();
+    COPPICE_TRY(parser.parse_line(line));
     rest.remove_prefix(line.size());
     rest.remove_prefix(rest.starts_with("\r\n") ? 2 : !rest.empty());
   }

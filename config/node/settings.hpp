@@ -34,7 +34,7 @@ std::vector<std::string> doubts_about(const std::vector<setting>& xs);
 /// comment at the beginning of a line, or after a blank that is not in quotes.
 /// A key is prefixed with the section it is in; before the first section it is
 /// written in full.
-/// @param text The whole file, in UTF-8 or UTF-16.
+/// @param text The whole file, in UTF-8.
 /// @param name Name of the file in messages.
 /// @returns `invalid_argument` with file and line for any other line, and for a
 ///          key that occurs twice.

@@ -5,62 +5,43 @@
 
 #include "config/node/quoting.hpp"
 #include "config/node/values.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/spec/environment.hpp"
-#include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/task/attach_rules.hpp"
-#include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
+
+#include <fmt/format.h>
 
 #include <algorithm>
-#include <cstdlib>
-#include <sstream>
+#include <chrono>
+#include <iterator>
+#include <utility>
+#include <vector>
 
 namespace coppice {
 
 namespace {
 
-using spec = proto::TaskSpec;
+/// The help lists the options in the order of their rows, except that the first
+/// key of each pair follows the second.
+constexpr std::pair<std::string_view, std::string_view> moves_in_help[]
+  = {{"keep", "stall_timeout"},          {"continue_on", "resume_every"},
+     {"attempt_timeout", "continue_on"}, {"warn_signal", "attempt_timeout"},
+     {"warn_before", "warn_signal"},     {"memory", "stdin"},
+     {"memory_growth", "memory"},        {"memory_max", "memory_growth"}};
 
-using option_value = const std::string&;
-
-/// Passes a parsed value to *set*, or returns the parse error.
-template <class T, class Set>
-result<> set_parsed(const result<T>& value, Set set) {
-  if (!value)
-    return value.error();
-  set(value.value());
-  return ok();
-}
-
-result<> set_text(std::string* to, option_value text) {
-  *to = text;
-  return ok();
-}
-
-result<> set_duration_value(google::protobuf::Duration* to, option_value text) {
-  return set_parsed(parse_duration(text, {{}, max_stated_duration}),
-                    [&](auto x) { *to = to_proto(x); });
-}
-
-result<uint32_t> parse_up_to_1000(option_value text) {
-  auto count = parse_count(text, {1, 1'000});
-  if (!count)
-    return count.error();
-  return static_cast<uint32_t>(count.value());
-}
-
-result<double> parse_growth_factor(option_value text) {
-  char* end = nullptr;
-  auto growth = std::strtod(text.c_str(), &end);
-  if (*end != '\0' || !(growth >= 1 && growth <= 100))
+result<double> parse_growth_factor(std::string_view text) {
+  auto rest = text;
+  auto growth = take_c_double(rest);
+  if (!rest.empty() || !(growth >= 1 && growth <= 100))
     return refuse_value(text, "is not a number from 1 to 100");
   return growth;
 }
 
 /// Parses a size such as 512M, 1.5G or "64 MB"; "none" is 0.
-result<uint64_t> parse_ram(option_value text) {
+result<uint64_t> parse_ram(std::string_view text) {
   if (text == "none")
     return uint64_t{0};
   auto bytes = parse_size(text, {min_task_ram_bytes, max_task_ram_bytes});
@@ -70,7 +51,15 @@ result<uint64_t> parse_ram(option_value text) {
   return bytes;
 }
 
-result<> add_variable(spec& to, option_value text) {
+result<proto::RetryOn> parse_retry_rule(std::string_view text) {
+  if (text != "failure" && text != "loss" && text != "never")
+    return refuse_value(text, "is not failure, loss or never");
+  return text == "loss"    ? proto::RETRY_ON_LOSS
+         : text == "never" ? proto::RETRY_NEVER
+                           : proto::RETRY_ON_FAILURE;
+}
+
+result<> add_variable(proto::TaskSpec& to, const std::string& text) {
   auto equals = text.find('=');
   if (equals == 0 || equals == std::string::npos)
     return refuse_value(text, "is not KEY=VALUE");
@@ -79,373 +68,54 @@ result<> add_variable(spec& to, option_value text) {
   return ok();
 }
 
-/// Adds codes that are separated by commas.
-result<> add_final_errors(spec& to, option_value text) {
-  std::istringstream in{text + ","};
-  for (std::string part; std::getline(in, part, ',');) {
-    std::string code{trim(part)};
-    if (code.empty())
-      return refuse_value(text, "is missing an error code, such as exit_2");
-    to.mutable_retry()->add_final_errors(
-      parse_count(code, {1, 255}) ? "exit_" + code : code);
+/// Parses one value.
+/// @param whole All values that are separated by commas, for error messages.
+result<field_value> parse_option_value(const option_value& rule,
+                                       std::string_view text,
+                                       std::string_view whole) {
+  using std::chrono::milliseconds;
+  auto number = [](auto x) { return field_value{static_cast<int64_t>(x)}; };
+  switch (rule.kind) {
+    case value_kind::flag:
+      return number(COPPICE_TRY(parse_bool(text)));
+    case value_kind::count:
+      return number(COPPICE_TRY(parse_count(text, {rule.min, rule.max})));
+    case value_kind::priority:
+      return number(COPPICE_TRY(parse_priority(text)));
+    case value_kind::factor:
+      return field_value{COPPICE_TRY(parse_growth_factor(text))};
+    case value_kind::duration:
+      return field_value{COPPICE_TRY(parse_duration(
+        text, {milliseconds{rule.min}, milliseconds{rule.max}}))};
+    case value_kind::size:
+      return number(COPPICE_TRY(parse_size(text, {1, max_task_ram_bytes})));
+    case value_kind::ram:
+      return number(COPPICE_TRY(parse_ram(text)));
+    case value_kind::signal:
+      COPPICE_TRY(parse_signal(text));
+      break;
+    case value_kind::stop_signal:
+      return field_value{COPPICE_TRY(parse_stop_signal(text))};
+    case value_kind::retry_rule:
+      return number(COPPICE_TRY(parse_retry_rule(text)));
+    case value_kind::node_name:
+    case value_kind::node_names:
+      return field_value{COPPICE_TRY(parse_name(text))};
+    case value_kind::error_codes:
+      if (text.empty())
+        return refuse_value(whole, "is missing an error code, such as exit_2");
+      if (parse_count(text, {1, 255}))
+        return field_value{"exit_" + std::string{text}};
+      break;
+    case value_kind::exit_codes:
+      if (auto code = parse_count(
+            text.substr(text.starts_with("exit_") ? 5 : 0), {1, 255}))
+        return number(code.value());
+      return refuse_value(whole, "is not an exit code from 1 to 255");
+    default:
+      break;
   }
-  return ok();
-}
-
-/// Adds names that are separated by commas.
-result<> add_excluded_nodes(spec& to, option_value text) {
-  std::istringstream in{text + ","};
-  for (std::string part; std::getline(in, part, ',');) {
-    auto name = parse_name(trim(part));
-    if (!name)
-      return name.error();
-    to.add_exclude_nodes(name.value());
-  }
-  return ok();
-}
-
-result<> set_retry_on(spec& to, option_value text) {
-  if (text != "failure" && text != "loss" && text != "never")
-    return refuse_value(text, "is not failure, loss or never");
-  to.mutable_retry()->set_retry_on(text == "loss"    ? proto::RETRY_ON_LOSS
-                                   : text == "never" ? proto::RETRY_NEVER
-                                                     : proto::RETRY_ON_FAILURE);
-  return ok();
-}
-
-/// Adds exit codes that are separated by commas.
-result<> add_continue_codes(spec& to, option_value text) {
-  std::istringstream in{text + ","};
-  for (std::string part; std::getline(in, part, ',');) {
-    auto number = trim(part);
-    auto code = parse_count(
-      std::string{number.substr(number.starts_with("exit_") ? 5 : 0)},
-      {1, 255});
-    if (!code)
-      return refuse_value(text, "is not an exit code from 1 to 255");
-    to.mutable_exec()->add_continue_on(static_cast<uint32_t>(code.value()));
-  }
-  return ok();
-}
-
-proto::ExecLimits& limits_in(spec& x) {
-  return *x.mutable_exec()->mutable_limits();
-}
-
-proto::TaskResources& resources_in(spec& x) {
-  return *x.mutable_exec()->mutable_resources();
-}
-
-proto::TaskFiles& files_in(spec& x) {
-  return *x.mutable_exec()->mutable_files();
-}
-
-std::vector<task_option> placement_options() {
-  using enum task_option::shape;
-  return {
-    {"priority", "N",
-     "-9 to 9; higher runs first within the product (default 0)",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_priority(x),
-                         [&](auto n) { to.set_priority(n); });
-     }},
-    {"label", "RULE", "required label of the node, e.g. gpu=yes or zone!=a",
-     [](spec& to, option_value x) { return set_text(to.add_labels(), x); },
-     list},
-    {"node", "NAME",
-     "run only on this node; the task waits while the node is unavailable",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_name(x), [&](auto& name) { to.set_node(name); });
-     }},
-    {"exclude_node", "NAME", "do not run on this node", add_excluded_nodes,
-     list},
-    {"weight", "N",
-     "number of slots that the task occupies on its node, 1 to 1000 (default "
-     "1)",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_up_to_1000(x),
-                         [&](auto n) { to.set_weight(n); });
-     }},
-    {"pool", "NAME:N",
-     "start only while fewer than N tasks of the product run in this pool, "
-     "e.g. db:5",
-     [](spec& to, option_value x) { return set_text(to.add_pools(), x); },
-     list},
-  };
-}
-
-std::vector<task_option> retry_options() {
-  using enum task_option::shape;
-  return {
-    {"attempts", "N",
-     "maximum number of attempts, 1 to 1000 (default 3, but a command that "
-     "fails runs once)",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_up_to_1000(x),
-                         [&](auto n) { to.mutable_retry()->set_attempts(n); });
-     }},
-    {"backoff", "TIME",
-     "delay before the second attempt (default 1s); doubles for each further "
-     "attempt, with jitter",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_retry()->mutable_backoff(), x);
-     }},
-    {"max_backoff", "TIME",
-     "maximum delay between attempts (default 1m, or the backoff if that is "
-     "longer)",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_retry()->mutable_max_backoff(), x);
-     }},
-    {"final_errors", "CODE",
-     "do not retry after this error, e.g. exit_2, signal_9 or stalled; 2 means "
-     "exit_2",
-     add_final_errors, list},
-    {"retry_on", "WHEN",
-     "when to retry: failure: also if the command fails; loss: only if the "
-     "node is lost; never: do not start twice, even after a drain",
-     set_retry_on},
-    {"timeout", "TIME",
-     "total time limit for all attempts, counted from the first start; 0s "
-     "means no limit",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_timeouts()->mutable_total(), x);
-     }},
-    {"stall_timeout", "TIME",
-     "stop an attempt after this long without progress; 0s means no limit",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_timeouts()->mutable_stall(), x);
-     }},
-    {"keep", "TIME",
-     "keep the task and its outputs this long after the task ends, if that is "
-     "longer than history.keep, e.g. 90d",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_keep(), x);
-     }},
-    {"no_answer", "TIME",
-     "count an attempt as lost once its node has been unreachable this long "
-     "(at least lease.duration), however much work that loses",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_timeouts()->mutable_no_answer(), x);
-     }},
-  };
-}
-
-std::vector<task_option> environment_options() {
-  using enum task_option::shape;
-  static constexpr auto in
-    = [](spec& x) { return x.mutable_exec()->mutable_runs_in(); };
-  return {
-    {"setup", "FILE",
-     "run the command in an environment that each worker builds once from this "
-     "conda environment file, requirements file, uv.lock or script",
-     [](spec& to, option_value x) {
-       return set_text(in(to)->mutable_setup()->mutable_path(), x);
-     },
-     single, true},
-    {"setup_input", "PATH",
-     "file or folder that the --setup build needs, such as a folder of wheels",
-     [](spec& to, option_value x) {
-       return set_text(in(to)->add_inputs()->mutable_path(), x);
-     },
-     list, true},
-    {"image", "NAME",
-     "run the command in this container image: a name in a registry, such as "
-     "python:3.12, or a .sif or .tar file",
-     [](spec& to, option_value x) { return set_image(*in(to), x); }, single,
-     true},
-    {"image_login", "SECRET",
-     "secret that contains USER:PASSWORD for the registry of --image",
-     [](spec& to, option_value x) {
-       return set_text(in(to)->mutable_login(), x);
-     },
-     single, true},
-  };
-}
-
-std::vector<task_option> command_options() {
-  std::vector<task_option> out{
-    {"cpus", "N",
-     "number of processors for the command; the task occupies N slots, and "
-     "gets OMP_NUM_THREADS=N",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_up_to_1000(x),
-                         [&](auto n) { resources_in(to).set_cpus(n); });
-     }},
-    {"ram", "SIZE",
-     "memory for all processes of the command, e.g. 512M or 8G; the task waits "
-     "until that much is free, and fails if it uses more",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_ram(x),
-                         [&](auto n) { resources_in(to).set_ram_bytes(n); });
-     }},
-    {"ram_max", "SIZE",
-     "if an attempt exceeds --ram, give the next attempt twice as much memory, "
-     "up to this size",
-     [](spec& to, option_value x) {
-       return set_parsed(
-         parse_ram(x), [&](auto n) { resources_in(to).set_ram_max_bytes(n); });
-     }},
-    {"gpus", "N",
-     "number of GPUs reserved for the task; they are listed in "
-     "CUDA_VISIBLE_DEVICES",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_count(x, {0, 1'000}), [&](auto n) {
-         resources_in(to).set_gpus(static_cast<uint32_t>(n));
-       });
-     }},
-    {"nodes", "N",
-     "run the command on N nodes at once, which start, fail and resume "
-     "together; resources apply to each node",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_up_to_1000(x),
-                         [&](auto n) { to.mutable_exec()->set_nodes(n); });
-     }},
-    {"input", "PATH",
-     "copy this file or folder into the command's working folder",
-     [](spec& to, option_value x) {
-       return set_text(files_in(to).add_inputs()->mutable_path(), x);
-     },
-     task_option::shape::list},
-    {"readonly_input", "PATH",
-     "like --input, but read-only, for a large data set: all tasks on a worker "
-     "share one copy",
-     [](spec& to, option_value x) {
-       auto& input = *files_in(to).add_inputs();
-       input.set_is_readonly(true);
-       return set_text(input.mutable_path(), x);
-     },
-     task_option::shape::list},
-    {"output", "PATH",
-     "store this file or folder as an output; the command must write it",
-     [](spec& to, option_value x) {
-       return set_text(files_in(to).add_outputs(), x);
-     },
-     task_option::shape::list},
-    {"exclude", "PATTERN",
-     "exclude matching files from inputs and outputs, e.g. '*.log'",
-     [](spec& to, option_value x) {
-       return set_text(files_in(to).add_excludes(), x);
-     },
-     task_option::shape::list},
-    {"exclude_from", "FILE",
-     "exclude from inputs the patterns listed in this file, in .gitignore "
-     "syntax",
-     [](spec& to, option_value x) {
-       return set_text(files_in(to).add_exclude_from(), x);
-     },
-     task_option::shape::list},
-    {"gitignore", "", "exclude from inputs whatever git ignores",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_bool(x),
-                         [&](auto y) { files_in(to).set_gitignore(y); });
-     },
-     task_option::shape::flag},
-    {"resume", "PATH",
-     "save this file or folder as a checkpoint, and restore it for the next "
-     "attempt",
-     [](spec& to, option_value x) {
-       return set_text(files_in(to).add_resume(), x);
-     },
-     task_option::shape::list},
-    {"resume_every", "TIME",
-     "time between saves of the --resume files (default 10m, or more for large "
-     "files); 0s: save only when the command is stopped",
-     [](spec& to, option_value x) {
-       return set_duration_value(files_in(to).mutable_resume_every(), x);
-     }},
-    {"continue_on", "CODE",
-     "exit code with which the command asks to be restarted; the restart does "
-     "not count against --attempts if the command saved a new checkpoint",
-     add_continue_codes, task_option::shape::list},
-    {"attempt_timeout", "TIME",
-     "time limit for one attempt; if the attempt saved a new checkpoint, the "
-     "next attempt resumes from it",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_timeouts()->mutable_attempt(), x);
-     }},
-    {"warn_signal", "NAME",
-     "signal sent to the command's main process before --attempt-timeout "
-     "expires, e.g. USR1",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_signal(x), [&](int) {
-         to.mutable_timeouts()->set_warn_signal(x);
-       });
-     }},
-    {"warn_before", "TIME",
-     "how long before the time limit --warn-signal is sent (default 1m)",
-     [](spec& to, option_value x) {
-       return set_duration_value(to.mutable_timeouts()->mutable_warn_before(),
-                                 x);
-     }},
-    {"stop_signal", "NAME",
-     "signal sent to stop the command, e.g. INT or USR1 (default TERM)",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_stop_signal(x), [&](auto& name) {
-         to.mutable_exec()->set_stop_signal(name);
-       });
-     }},
-    {"stop_timeout", "TIME",
-     "time between the stop signal and SIGKILL (default: task.term_grace)",
-     [](spec& to, option_value x) {
-       using namespace std::chrono_literals;
-       return set_parsed(parse_duration(x, {1ms, 24h}), [&](auto span) {
-         *to.mutable_timeouts()->mutable_stop() = to_proto(span);
-       });
-     }},
-    {"preemptible", "",
-     "allow the task to be stopped and requeued for a task with a higher "
-     "priority, or for a product below its fair share",
-     [](spec& to, option_value x) {
-       return set_parsed(
-         parse_bool(x), [&](auto y) { to.mutable_exec()->set_preemptible(y); });
-     },
-     task_option::shape::flag},
-    {"env", "KEY=VALUE", "set an environment variable", add_variable,
-     task_option::shape::table},
-    {"secret", "NAME",
-     "set the environment variable NAME to the contents of the file NAME in "
-     "the node's worker.secrets folder",
-     [](spec& to, option_value x) {
-       return set_text(to.mutable_exec()->add_secrets(), x);
-     },
-     task_option::shape::list},
-    {"folder", "DIR",
-     "working folder on the node (default: a new one for each attempt)",
-     [](spec& to, option_value x) {
-       return set_text(to.mutable_exec()->mutable_folder(), x);
-     }},
-    {"stdin", "FILE",
-     "standard input of the command: on the command line, a file name (- is "
-     "your own standard input); in a definition file, the text itself",
-     [](spec& to, option_value x) {
-       return set_text(to.mutable_exec()->mutable_stdin(), x);
-     }},
-    {"memory", "SIZE",
-     "address space limit for each process, e.g. 4G; most programs map far "
-     "more than they use, so you probably want --ram",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_size(x, {1, max_task_ram_bytes}),
-                         [&](auto n) { limits_in(to).set_memory_bytes(n); });
-     }},
-    {"memory_growth", "X",
-     "if an attempt runs out of memory, multiply --memory by X for the next "
-     "attempt",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_growth_factor(x),
-                         [&](auto n) { limits_in(to).set_memory_growth(n); });
-     }},
-    {"memory_max", "SIZE",
-     "upper limit for --memory-growth; without that option, --memory doubles "
-     "each time",
-     [](spec& to, option_value x) {
-       return set_parsed(parse_size(x, {1, max_task_ram_bytes}), [&](auto n) {
-         limits_in(to).set_memory_max_bytes(n);
-       });
-     }},
-  };
-  for (auto& x : out)
-    x.is_for_commands = true;
-  return out;
+  return field_value{std::string{text}};
 }
 
 bool labels_contradict(const std::string& x, const std::string& y) {
@@ -480,21 +150,71 @@ void drop_contradicted(int defaults,
 
 } // namespace
 
-std::string task_option::flag() const {
-  std::string out = key;
+std::span<const option_field> task_option_table() {
+  static const auto all = [] {
+    std::vector<option_field> out;
+    std::ranges::copy_if(option_fields(), std::back_inserter(out),
+                         [](auto& x) { return x.help != nullptr; });
+    for (auto [key, before] : moves_in_help) {
+      auto from = std::ranges::find(out, key, &option_field::key);
+      auto row = *from;
+      out.erase(from);
+      out.insert(std::ranges::find(out, before, &option_field::key) + 1, row);
+    }
+    return out;
+  }();
+  return all;
+}
+
+std::string flag_name(const option_field& option) {
+  std::string out{option.key};
   std::ranges::replace(out, '_', '-');
   return out;
 }
 
-const std::vector<task_option>& task_option_table() {
-  static const auto all = [] {
-    std::vector<task_option> out;
-    for (auto& some : {placement_options(), retry_options(), command_options(),
-                       environment_options()})
-      out.insert(out.end(), some.begin(), some.end());
-    return out;
-  }();
-  return all;
+bool is_for_commands(const option_field& option) {
+  return option.scope == option_scope::commands
+         || std::ranges::any_of(task_option_table(), [&](auto& x) {
+              return x.key == option.requires_any[0] && is_for_commands(x);
+            });
+}
+
+result<> assign_option(const option_field& option, const std::string& text,
+                       proto::TaskSpec& to) {
+  auto& rule = option.value;
+  if (rule.kind == value_kind::variable)
+    return add_variable(to, text);
+  if (rule.kind == value_kind::image)
+    return set_image(*to.mutable_exec()->mutable_runs_in(), text);
+  if (rule.kind < value_kind::node_names)
+    option.set(to, COPPICE_TRY(parse_option_value(rule, text, text)));
+  else
+    for (auto part : split(text, ','))
+      option.set(to, COPPICE_TRY(parse_option_value(rule, trim(part), text)));
+  if (rule.kind == value_kind::readonly_file)
+    to.mutable_exec()
+      ->mutable_files()
+      ->mutable_inputs()
+      ->rbegin()
+      ->set_is_readonly(true);
+  return ok();
+}
+
+std::string export_task_options() {
+  auto kinds
+    = split("text bytes path file readonly_file flag count priority "
+            "factor duration size ram signal stop_signal retry_rule "
+            "image variable node_name node_names error_codes exit_codes",
+            ' ');
+  auto shapes = split("single list table flag", ' ');
+  std::string out;
+  for (auto& x : task_option_table())
+    out += fmt::format("{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}\t{}\n", x.key, x.path,
+                       kinds.at(std::to_underlying(x.value.kind)),
+                       shapes.at(std::to_underlying(x.value.shape)),
+                       x.value.placeholder, x.value.min, is_for_commands(x),
+                       join(x.requires_any, " "), x.help);
+  return out;
 }
 
 void drop_overridden_defaults(const proto::TaskSpec& defaults,

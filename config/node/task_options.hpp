@@ -5,44 +5,34 @@
 
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/spec/option_tables.hpp"
 
 #include <cstdint>
+#include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace coppice {
 
-/// How one option of a task is written, for `coppice run`, jobs, `[defaults]`
-/// and triggers. It also has a row in `option_fields`.
-struct task_option {
-  enum class shape : uint8_t {
-    single,
-    /// A list in a file; repeated on the command line.
-    list,
-    /// A table in a file; repeated as NAME=VALUE on the command line.
-    table,
-    /// True or false in a file; without a value on the command line.
-    flag,
-  };
+/// Returns the rows of `option_fields` that `coppice run`, jobs, `[defaults]`
+/// and triggers take as options, in the order of the help.
+std::span<const option_field> task_option_table();
 
-  /// The key in definition files. The command line uses `-` instead of `_`.
-  const char* key;
-  /// Placeholder for the value in the help text: `TIME`.
-  const char* value_name;
-  const char* brief;
-  /// Parses one value and sets it, or adds it.
-  /// @returns `invalid_argument` with a message that begins with the value.
-  result<> (*assign)(proto::TaskSpec&, const std::string& value);
-  shape form = shape::single;
-  /// The option applies only to commands and scripts.
-  bool is_for_commands = false;
+/// Returns the option's name on the command line, without the leading dashes.
+std::string flag_name(const option_field& option);
 
-  /// Returns the option's name on the command line, without the leading dashes.
-  std::string flag() const;
-};
+/// Returns whether only commands and scripts have the option, or the option
+/// that it requires.
+bool is_for_commands(const option_field& option);
 
-const std::vector<task_option>& task_option_table();
+/// Parses one value of an option and sets it, or adds it.
+/// @returns `invalid_argument` with a message that begins with the value.
+result<> assign_option(const option_field& option, const std::string& text,
+                       proto::TaskSpec& to);
+
+/// Returns a line with tabs for each option, from which
+/// scripts/reference/generate.py makes the reference and the Python table.
+std::string export_task_options();
 
 /// Removes from *x* the labels and pools inherited from *defaults* that its own
 /// labels and pools contradict.

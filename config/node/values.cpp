@@ -8,11 +8,11 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "tls/certificates.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <optional>
 
@@ -35,25 +35,11 @@ constexpr auto size_units = std::array{
 };
 
 // An empty item stays in the list, so that its parser can refuse it.
-std::vector<std::string_view> split(std::string_view text) {
-  std::vector<std::string_view> result;
-  for (;;) {
-    auto comma = text.find(',');
-    result.push_back(trim(text.substr(0, comma)));
-    if (comma == std::string_view::npos)
-      return result;
-    text.remove_prefix(comma + 1);
-  }
-}
-
-// Digits only: from_chars alone would take "-1" for signed types.
-std::optional<uint64_t> parse_digits(std::string_view text) {
-  uint64_t x = 0;
-  auto end = text.data() + text.size();
-  auto [at, err] = std::from_chars(text.data(), end, x);
-  if (text.empty() || err != std::errc{} || at != end)
-    return std::nullopt;
-  return x;
+std::vector<std::string_view> list_entries(std::string_view text) {
+  auto out = split(text, ',');
+  for (auto& x : out)
+    x = trim(x);
+  return out;
 }
 
 // Returns whether *text* is a spelling of *x*: GiB, Gi, GB or G, in any case.
@@ -83,7 +69,7 @@ std::optional<uint64_t> parse_bytes(std::string_view text) {
   if (y == size_units.end() || number.empty())
     return std::nullopt;
   auto point = std::min(number.find('.'), number.size());
-  auto whole = point == 0 ? 0 : parse_digits(number.substr(0, point));
+  auto whole = point == 0 ? 0 : parse_number<uint64_t>(number.substr(0, point));
   auto part = point + 1 >= number.size() && point > 0
                 ? 0
                 : fraction_of(number.substr(point + 1), y->factor);
@@ -113,7 +99,7 @@ error refuse_value(std::string_view text, const std::string& why) {
 // -- numbers ------------------------------------------------------------------
 
 result<uint64_t> parse_count(std::string_view text, count_range allowed) {
-  auto x = parse_digits(text);
+  auto x = parse_number<uint64_t>(text);
   if (!x || *x < allowed.least || *x > allowed.most)
     return refuse_value(text, "is not a whole number from "
                                 + std::to_string(allowed.least) + " to "
@@ -149,8 +135,8 @@ result<std::optional<daily_hours>> parse_daily_hours(std::string_view text) {
   auto time = [](std::string_view x) -> std::optional<std::chrono::minutes> {
     if (x.size() != 5 || x[2] != ':')
       return std::nullopt;
-    auto hours = parse_digits(x.substr(0, 2));
-    auto minutes = parse_digits(x.substr(3));
+    auto hours = parse_number<uint64_t>(x.substr(0, 2));
+    auto minutes = parse_number<uint64_t>(x.substr(3));
     if (!hours || !minutes || *hours > 24 || *minutes > 59
         || (*hours == 24 && *minutes > 0))
       return std::nullopt;
@@ -182,7 +168,7 @@ result<std::string> parse_name(std::string_view text) {
 
 result<node_roles> parse_roles(std::string_view text) {
   node_roles roles{.manager = false, .worker = false};
-  for (auto x : split(text)) {
+  for (auto x : list_entries(text)) {
     auto* role = x == "manager"   ? &roles.manager
                  : x == "worker"  ? &roles.worker
                  : x == "gateway" ? &roles.gateway
@@ -208,7 +194,7 @@ result<log_level> parse_log_level(std::string_view text) {
 
 result<std::map<std::string, std::string>> parse_labels(std::string_view text) {
   std::map<std::string, std::string> result;
-  for (auto x : split(text)) {
+  for (auto x : list_entries(text)) {
     auto equals = x.find('=');
     auto key = trim(x.substr(0, equals));
     if (equals == std::string_view::npos)
@@ -228,10 +214,10 @@ result<device_list> parse_devices(std::string_view text) {
     out.reset();
   if (text == "auto" || text == "none")
     return out;
-  for (auto x : split(text)) {
+  for (auto x : list_entries(text)) {
     auto is_uuid = (x.starts_with("GPU-") || x.starts_with("MIG-"))
                    && is_name(x, 128, "-/");
-    auto index = parse_digits(x);
+    auto index = parse_number<uint64_t>(x);
     if (!is_uuid && !index)
       return refuse_value(x, "is not the index or UUID of a GPU; write 0,1 for "
                              "the first two, or auto");
@@ -246,10 +232,7 @@ result<device_list> parse_devices(std::string_view text) {
 std::string show_devices(const device_list& xs) {
   if (!xs || xs->empty())
     return xs ? "none" : "auto";
-  std::string out;
-  for (auto& x : *xs)
-    out += (out.empty() ? "" : ",") + x;
-  return out;
+  return join(*xs, ",");
 }
 
 // -- addresses ----------------------------------------------------------------
@@ -263,7 +246,7 @@ result<host_port> parse_host_port(std::string_view text) {
     host = host.substr(1, host.size() - 2);
   if (colon == std::string_view::npos || !is_host(host, in_brackets))
     return refuse_value(text, "is not an address of the form HOST:PORT");
-  auto port = parse_digits(text.substr(colon + 1));
+  auto port = parse_number<uint64_t>(text.substr(colon + 1));
   if (!port || *port > std::numeric_limits<uint16_t>::max())
     return refuse_value(text, "has no port from 0 to 65535");
   return host_port{std::string{host}, static_cast<uint16_t>(*port)};
@@ -271,13 +254,11 @@ result<host_port> parse_host_port(std::string_view text) {
 
 result<std::vector<host_port>> parse_host_ports(std::string_view text) {
   std::vector<host_port> result;
-  for (auto x : split(text)) {
-    auto address = parse_host_port(x);
-    if (!address)
-      return address.error();
-    if (address.value().port == 0)
+  for (auto x : list_entries(text)) {
+    auto address = COPPICE_TRY(parse_host_port(x));
+    if (address.port == 0)
       return refuse_value(x, "has port 0, which nobody can connect to");
-    result.push_back(std::move(address).value());
+    result.push_back(std::move(address));
   }
   return result;
 }
@@ -296,7 +277,7 @@ result<host_port> parse_advertised(std::string_view text) {
 result<std::vector<std::string>> parse_hosts(std::string_view text) {
   constexpr size_t most = tls::max_hosts / 4;
   std::vector<std::string> result;
-  for (auto x : split(text))
+  for (auto x : list_entries(text))
     if (!tls::is_host(result.emplace_back(x)))
       return refuse_value(x, "is not a host name or an address");
   if (result.size() > most)
@@ -305,23 +286,30 @@ result<std::vector<std::string>> parse_hosts(std::string_view text) {
   return result;
 }
 
+result<std::vector<std::string>>
+parse_variable_patterns(std::string_view text) {
+  std::vector<std::string> result;
+  for (auto x : list_entries(text))
+    if (result.emplace_back(x).find_first_of(" \t=$?[\\") != std::string::npos)
+      return refuse_value(x, "is not the name of a variable");
+  return result;
+}
+
 result<std::vector<node_config::manager_address>>
 parse_managers(std::string_view text) {
   std::vector<node_config::manager_address> result;
-  for (auto x : split(text)) {
+  for (auto x : list_entries(text)) {
     auto equals = x.find('=');
     auto name = trim(x.substr(0, equals));
     if (equals == std::string_view::npos || !is_name(name, 64))
       return refuse_value(x, "is not a manager of the form NAME=HOST:PORT");
-    auto address = parse_host_port(trim(x.substr(equals + 1)));
-    if (!address)
-      return address.error();
-    if (address.value().port == 0)
+    auto address = COPPICE_TRY(parse_host_port(trim(x.substr(equals + 1))));
+    if (address.port == 0)
       return refuse_value(x, "has port 0, which nobody can connect to");
     for (auto& y : result)
       if (y.node == name)
         return refuse_value(name, "is the name of two managers");
-    result.push_back({std::string{name}, std::move(address).value()});
+    result.push_back({std::string{name}, std::move(address)});
   }
   return result;
 }
@@ -348,34 +336,24 @@ std::string show_daily_hours(const std::optional<daily_hours>& x) {
 }
 
 std::string show_host_ports(const std::vector<host_port>& xs) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : ",") + to_string(x);
-  return result;
+  return join(xs, ",", [](auto& x) { return to_string(x); });
 }
 
 std::string show_managers(const std::vector<node_config::manager_address>& xs) {
-  std::string result;
-  for (auto& x : xs)
-    result += (result.empty() ? "" : ",") + x.node + "=" + to_string(x.address);
-  return result;
+  return join(xs, ",",
+              [](auto& x) { return x.node + "=" + to_string(x.address); });
 }
 
 std::string show_labels(const std::map<std::string, std::string>& xs) {
-  std::string result;
-  for (auto& [key, value] : xs)
-    result += (result.empty() ? "" : ",") + key + "=" + value;
-  return result;
+  return join(xs, ",", [](auto& x) { return x.first + "=" + x.second; });
 }
 
 result<uid_range> parse_uid_range(std::string_view text) {
-  uid_range out;
-  auto* end = text.data() + text.size();
-  auto* at = std::from_chars(text.data(), end, out.first).ptr;
-  if (at != end && *at == '-'
-      && std::from_chars(at + 1, end, out.last).ptr == end && out.first >= 1'000
-      && out.first <= out.last && out.last < 1u << 31)
-    return out;
+  auto dash = text.find('-');
+  auto first = parse_number<uint32_t>(text.substr(0, dash)).value_or(0);
+  auto last = parse_number<uint32_t>(text.substr(dash + 1)).value_or(0);
+  if (dash != text.npos && first >= 1'000 && first <= last && last < 1u << 31)
+    return uid_range{first, last};
   return error{ec::invalid_argument,
                in_quotes(text)
                  + " is not a range such as 200000-265535, from 1000 to "

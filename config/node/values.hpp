@@ -67,6 +67,9 @@ result<host_port> parse_advertised(std::string_view text);
 /// Parses names and addresses for a certificate, separated by commas.
 result<std::vector<std::string>> parse_hosts(std::string_view text);
 
+/// Names of variables, separated by commas, in which `*` stands for any text.
+result<std::vector<std::string>> parse_variable_patterns(std::string_view text);
+
 /// Parses `NAME=HOST:PORT`, separated by commas.
 /// @returns An error also if a name occurs twice.
 result<std::vector<node_config::manager_address>>

@@ -3,6 +3,9 @@
 
 #include "config/node/worker_rights.hpp"
 
+#include "config/node/private_folders.hpp"
+
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -11,6 +14,14 @@
 namespace coppice {
 
 namespace {
+
+/// Returns whether `close_folders` keeps *user* out of *dir*.
+bool is_closed_at_start(const node_config& x, const system_user& user,
+                        const std::filesystem::path& dir) {
+  struct stat info {};
+  return std::ranges::count(private_folders_of(x), dir) > 0
+         && ::stat(dir.c_str(), &info) == 0 && info.st_uid != user.ids.uid();
+}
 
 result<system_user> load_user(const node_config& x) {
   auto refuse = [](std::string why) {
@@ -26,7 +37,8 @@ result<system_user> load_user(const node_config& x) {
     return refuse("that user is root, so commands could not be kept out of the "
                   "node's data; choose another user, or leave the option out");
   for (auto& dir : {x.data.dir, x.tls_folder(), x.worker.secrets})
-    if (!dir.empty() && can_enter(user.value(), dir))
+    if (!dir.empty() && can_enter(user.value(), dir)
+        && !is_closed_at_start(x, user.value(), dir))
       return refuse(x.worker.user + " can enter " + dir.string()
                     + "; make root its owner, and set its mode to 700");
   auto around = x.work_folder().parent_path();
@@ -75,6 +87,7 @@ result<command_rights> load_rights(const node_config& x) {
   out.member_processes = x.worker.member_processes > 0
                            ? x.worker.member_processes
                            : count_process_ids() / 4;
+  out.passed_variables = x.worker.pass_env;
   out.uses_accounts = x.worker.run_as_owner;
   out.closed_folders = {x.data.dir, x.tls_folder(), x.worker.secrets};
   auto secrets = secret_store::open(x.worker.secrets, x.data.dir / "masked");

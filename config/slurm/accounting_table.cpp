@@ -7,6 +7,7 @@
 #include "config/slurm/listing.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -110,18 +111,17 @@ const std::vector<accounting_field>& all_accounting_fields() {
 /// Parses NAME or NAME%WIDTH. A prefix of the name is enough.
 result<listing_column> accounting_column(const std::string& entry) {
   auto percent = entry.find('%');
-  auto name = lower_case(entry.substr(0, percent));
+  auto name = to_lower(entry.substr(0, percent));
   auto& fields = all_accounting_fields();
   auto field = std::ranges::find_if(
-    fields, [&](auto& x) { return lower_case(x.name).starts_with(name); });
+    fields, [&](auto& x) { return to_lower(x.name).starts_with(name); });
   if (field == fields.end())
     return error{ec::invalid_argument,
                  "Invalid field requested: " + in_quotes(entry)};
-  auto width
-    = percent == entry.npos
-        ? field->width
-        : std::clamp(std::strtol(entry.c_str() + percent + 1, nullptr, 10),
-                     -10'000L, 10'000L);
+  auto width = percent == entry.npos
+                 ? field->width
+                 : std::clamp(leading_c_integer(entry.substr(percent + 1)),
+                              -10'000L, 10'000L);
   return listing_column{std::string{field->name}, field->key,
                         static_cast<size_t>(std::abs(width)), width > 0, " "};
 }
@@ -134,14 +134,11 @@ result<listing_layout> accounting_layout(const parsed_options& options) {
       : options.has("long")
         ? long_fields
         : "JobID,JobName,Partition,Account,AllocCPUS,State,ExitCode");
-  if (names.size() == 1 && lower_case(names[0]) == "all")
+  if (names.size() == 1 && to_lower(names[0]) == "all")
     names = accounting_field_names();
   listing_layout out;
   for (auto& name : names) {
-    auto column = accounting_column(name);
-    if (!column)
-      return column.error();
-    out.push_back(column.value());
+    out.push_back(COPPICE_TRY(accounting_column(name)));
     if (options.has("parsable") || options.has("parsable2")) {
       out.back().width = 0;
       out.back().suffix = options.has("parsable2") && &name == &names.back()
@@ -158,28 +155,25 @@ words accounting_field_names() {
   words out;
   for (auto& x : all_accounting_fields())
     out.emplace_back(x.name);
-  std::ranges::sort(out, {}, lower_case);
+  std::ranges::sort(out, {}, [](auto& x) { return to_lower(x); });
   return out;
 }
 
 result<std::string> render_accounting(const std::vector<job_record>& jobs,
                                       const parsed_options& options) {
-  auto layout = accounting_layout(options);
-  if (!layout)
-    return layout.error();
+  auto layout = COPPICE_TRY(accounting_layout(options));
   std::string out;
   if (!options.has("noheader")) {
-    out = render_heading(layout.value()) + '\n';
+    out = render_heading(layout) + '\n';
     std::string rule;
-    for (auto& x : layout.value())
+    for (auto& x : layout)
       rule += std::string(x.width, '-') + ' ';
     out
       += options.has("parsable") || options.has("parsable2") ? "" : rule + '\n';
   }
   for (auto& job : jobs)
     out
-      += render_row(layout.value(), with_time_format(job.fields, options), "+")
-         + '\n';
+      += render_row(layout, with_time_format(job.fields, options), "+") + '\n';
   return out;
 }
 

@@ -6,6 +6,7 @@
 #include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -35,12 +36,11 @@ bool has_label(const proto::Node& x, const std::string& label) {
 /// Returns the node label that stands for the Slurm feature *name*: NAME=yes,
 /// or any label with NAME as its value. Empty if there is none.
 std::string label_for_feature(const node_list& nodes, const std::string& name) {
-  auto wanted = lower_case(name);
+  auto wanted = to_lower(name);
   for (auto* node : nodes)
     for (auto& label : node->labels())
-      if (auto text = lower_case(label); text == wanted
-                                         || text == wanted + "=yes"
-                                         || text.ends_with('=' + wanted))
+      if (auto text = to_lower(label); text == wanted || text == wanted + "=yes"
+                                       || text.ends_with('=' + wanted))
         return label;
   return {};
 }
@@ -67,8 +67,7 @@ public:
     for (auto step :
          {&self::count_tasks, &self::compute_memory, &self::choose_nodes,
           &self::choose_partition, &self::choose_features, &self::check_size})
-      if (auto okay = (this->*step)(); !okay)
-        return okay.error();
+      COPPICE_TRY((this->*step)());
     warn_of_unknown_size();
     return std::move(out_);
   }
@@ -81,21 +80,14 @@ private:
     auto tasks = asked_.tasks > 0
                    ? asked_.tasks
                    : std::max(asked_.tasks_per_node, 1u) * out_.nodes;
-    auto gpus = parse_gpu_options(options_, tasks_in_block(tasks, out_.nodes),
-                                  out_.nodes);
-    if (!gpus)
-      return gpus.error();
-    out_.gpus = gpus.value();
+    out_.gpus = COPPICE_TRY(parse_gpu_options(
+      options_, tasks_in_block(tasks, out_.nodes), out_.nodes));
     std::map<std::string, uint32_t> n{{"ntasks-per-gpu", 0},
                                       {"cpus-per-task", 1},
                                       {"cpus-per-gpu", 0},
                                       {"mincpus", 1}};
-    for (auto& [name, value] : n) {
-      auto count = parse_count_option(options_, name, value);
-      if (!count)
-        return count.error();
-      value = count.value();
-    }
+    for (auto& [name, value] : n)
+      value = COPPICE_TRY(parse_count_option(options_, name, value));
     out_.tasks
       = std::max(tasks, n["ntasks-per-gpu"] * out_.gpus.count * out_.nodes);
     auto tasks_with_cpus
@@ -279,11 +271,13 @@ private:
       = options_.has("exclusive") && options_.text("exclusive").empty();
     auto count = std::to_string(out_.nodes);
     auto has_too_few = nodes_.size() < out_.nodes;
-    if (has_too_few && (!may_grow_ || is_exclusive || wants_all_ram_))
-      return not_available((out_.nodes == 1
-                              ? "no single node has "
-                              : "fewer than " + count + " nodes have ")
-                           + size);
+    if (has_too_few && (!may_grow_ || is_exclusive || wants_all_ram_)) {
+      if (out_.nodes != 1)
+        return not_available("fewer than " + count + " nodes have " + size);
+      auto why = not_available("no single node has " + size);
+      why.cause = error_cause::larger_than_nodes;
+      return why;
+    }
     if (has_too_few)
       out_.warnings.push_back(
         "the job waits until "
@@ -383,12 +377,10 @@ result<task_request> parse_task_request(const parsed_options& options) {
     out.max_nodes = static_cast<uint32_t>(
       std::max(parse_number(range.substr(dash + 1)).value_or(0), min));
   }
-  auto per_node = parse_count_option(options, "ntasks-per-node", 0);
-  auto tasks = per_node ? parse_count_option(options, "ntasks", 0) : per_node;
-  if (!tasks)
-    return tasks.error();
-  out.tasks = tasks.value();
-  out.tasks_per_node = per_node.value();
+  auto per_node
+    = COPPICE_TRY(parse_count_option(options, "ntasks-per-node", 0));
+  out.tasks = COPPICE_TRY(parse_count_option(options, "ntasks", 0));
+  out.tasks_per_node = per_node;
   if (out.tasks == 0)
     return out;
   // Slurm uses no more nodes than there are tasks.
@@ -418,10 +410,7 @@ std::string describe_blocks(uint32_t tasks, uint32_t nodes) {
 
 result<allocation> plan_allocation(const parsed_options& options,
                                    const proto::NodesReply& cluster) {
-  auto request = parse_task_request(options);
-  if (!request)
-    return request.error();
-  auto& asked = request.value();
+  auto asked = COPPICE_TRY(parse_task_request(options));
   auto listed = expand_hosts(options.text("nodelist")).value_or(words{}).size();
   auto nodes = std::max({asked.min_nodes, static_cast<uint32_t>(listed), 1u});
   if (nodes > max_gang_nodes)
@@ -442,8 +431,7 @@ result<allocation> plan_allocation(const parsed_options& options,
   while (!out && ++nodes <= limit)
     if (auto wider = allocation_planner{options, cluster, asked, nodes}.plan())
       out = std::move(wider);
-  if (!out && limit > 1
-      && out.error().message.find("no single node") != std::string::npos)
+  if (!out && limit > 1 && out.error().cause == error_cause::larger_than_nodes)
     out.error().message += ", and more nodes do not suffice either";
   if (auto min = parse_number(options.text("nodes"));
       out && min > out.value().nodes)

@@ -4,6 +4,7 @@
 #include "config/slurm/batch_script.hpp"
 
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -65,7 +66,7 @@ parsed_options option_in_variable(const std::string& name,
                                   const std::string& value,
                                   const option_table& table) {
   auto parsed = parse_options({"--" + name + '=' + value}, table);
-  if (!parsed && value != "0" && lower_case(value) != "no")
+  if (!parsed && value != "0" && to_lower(value) != "no")
     parsed = parse_options({"--" + name}, table);
   return parsed && parsed.value().has(name) ? parsed.value() : parsed_options{};
 }
@@ -100,7 +101,7 @@ parsed_options options_in_variables(const variables& environment) {
   for (auto& [key, value] : environment) {
     if (!key.starts_with(prefix))
       continue;
-    auto name = lower_case(key.substr(prefix.size()));
+    auto name = to_lower(key.substr(prefix.size()));
     std::ranges::replace(name, '_', '-');
     for (auto [from, to] : renamed_variables)
       if (name == from)

@@ -4,8 +4,7 @@
 #include "config/slurm/gpu_binding.hpp"
 
 #include "config/slurm/job_values.hpp"
-
-#include <charconv>
+#include "runtime/text/strings.hpp"
 
 namespace coppice::slurm {
 
@@ -20,14 +19,12 @@ std::optional<uint64_t> entry_for_task(std::string_view list, uint32_t task,
     auto star = entry.find('*');
     auto is_hex = entry.starts_with("0x");
     auto digits = entry.substr(0, star).substr(is_hex ? 2 : 0);
-    uint64_t value = 0;
-    auto* end = digits.data() + digits.size();
-    auto [rest, code]
-      = std::from_chars(digits.data(), end, value, is_hex ? 16 : usual_base);
+    auto value
+      = coppice::parse_number<uint64_t>(digits, is_hex ? 16 : usual_base);
     auto count = star == entry.npos ? 1 : parse_number(entry.substr(star + 1));
-    if (code != std::errc{} || rest != end || count.value_or(0) == 0)
+    if (!value || count.value_or(0) == 0)
       return std::nullopt;
-    entries.emplace_back(total += *count, value);
+    entries.emplace_back(total += *count, *value);
   }
   for (auto [limit, value] : entries)
     if (task % total < limit)

@@ -10,6 +10,7 @@
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/task/clocks.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -308,9 +309,9 @@ bool is_slurm_job(const proto::Task& x) {
 }
 
 std::string parse_job_state(std::string_view name) {
-  auto wanted = lower_case(name);
+  auto wanted = to_lower(name);
   for (auto& [state, short_name] : short_states())
-    if (wanted == lower_case(state) || wanted == lower_case(short_name))
+    if (wanted == to_lower(state) || wanted == to_lower(short_name))
       return state;
   return {};
 }

@@ -7,15 +7,14 @@
 #include "config/slurm/allocation.hpp"
 #include "config/slurm/gpu_binding.hpp"
 #include "config/slurm/job_variables.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/sha256.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
 
 #include <algorithm>
 #include <filesystem>
@@ -65,8 +64,7 @@ public:
          {&self::set_files, &self::set_time_limit, &self::set_signal,
           &self::set_start, &self::set_dependencies, &self::set_policies,
           &self::store_notes, &self::check_texts, &self::set_array})
-      if (auto okay = (this->*step)(); !okay)
-        return okay.error();
+      COPPICE_TRY((this->*step)());
     export_variables();
     return std::move(out_);
   }
@@ -184,7 +182,7 @@ private:
   }
 
   void set_limits() {
-    auto wanted = split_list(boost::to_upper_copy(options_.text("propagate")));
+    auto wanted = split_list(to_upper(options_.text("propagate")));
     auto wants_all = wanted.empty() || std::erase(wanted, "ALL") > 0;
     words limits;
     for (auto& [name, value] : who_.limits)
@@ -197,7 +195,7 @@ private:
   }
 
   result<> set_files() {
-    auto mode = lower_case(options_.text("open-mode", "t"));
+    auto mode = to_lower(options_.text("open-mode", "t"));
     if (!mode.starts_with('a') && !mode.starts_with('t'))
       return invalid_option("open-mode");
     set(open_mode_variable, mode.starts_with('a') ? "append" : "truncate");
@@ -227,7 +225,7 @@ private:
     auto text = options_.text("signal");
     auto colon = text.find(':');
     auto at = text.find('@');
-    auto targets = lower_case(text.substr(0, colon == text.npos ? 0 : colon));
+    auto targets = to_lower(text.substr(0, colon == text.npos ? 0 : colon));
     auto number
       = parse_signal(text.substr(0, at).substr(std::min(colon + 1, at)));
     auto seconds
@@ -261,8 +259,7 @@ private:
       return error{ec::conflict,
                    "Coppice does not support --dependency with '?'"};
     for (auto& entry : split_list(text))
-      if (auto okay = add_dependency(split_list(entry, ":")); !okay)
-        return okay;
+      COPPICE_TRY(add_dependency(split_list(entry, ":")));
     set_if_given("SLURM_JOB_DEPENDENCY", "dependency");
     return ok();
   }
@@ -270,7 +267,7 @@ private:
   result<> add_dependency(words parts) {
     if (parts.size() == 1 && parse_job_name(parts[0]))
       parts.insert(parts.begin(), "afterany");
-    auto type = parts.empty() ? "" : lower_case(parts[0]);
+    auto type = parts.empty() ? "" : to_lower(parts[0]);
     if (type == "singleton" && parts.size() == 1)
       return add_singleton();
     auto* ids = type == "afterok"      ? spec().mutable_after()
@@ -282,20 +279,15 @@ private:
                    "Job dependency problem: Coppice supports afterok:ID, "
                    "afterany:ID, afternotok:ID and singleton"};
     for (size_t i = 1; i < parts.size(); ++i) {
-      auto found = who_.find_tasks(parts[i]);
-      if (!found)
-        return found.error();
-      ids->Add(found.value().begin(), found.value().end());
+      auto found = COPPICE_TRY(who_.find_tasks(parts[i]));
+      ids->Add(found.begin(), found.end());
     }
     return ok();
   }
 
   result<> add_singleton() {
-    auto earlier = who_.find_same_name_jobs(spec().name());
-    if (!earlier)
-      return earlier.error();
-    spec().mutable_after_any()->Add(earlier.value().begin(),
-                                    earlier.value().end());
+    auto earlier = COPPICE_TRY(who_.find_same_name_jobs(spec().name()));
+    spec().mutable_after_any()->Add(earlier.begin(), earlier.end());
     // A pool of size 1 keeps jobs that are submitted at the same moment from
     // running together.
     sha256 hash;
@@ -312,7 +304,7 @@ private:
                                                      : proto::RETRY_NEVER);
     spec().mutable_retry()->set_attempts(1 + max_requeues);
     for (auto& type : options_.list("mail-type"))
-      spec().set_notify(lower_case(type) != "none");
+      spec().set_notify(to_lower(type) != "none");
     if (spec().notify() && !options_.has("mail-user"))
       out_.notes.emplace_back("--mail-type sends no mail; the end of the "
                               "job is an event that a trigger can wait for");
@@ -406,11 +398,8 @@ private:
 result<translated_job>
 translate_job(const parsed_options& options, const job_script& script,
               const submitter& who, const proto::NodesReply& cluster) {
-  auto resources = plan_allocation(options, cluster);
-  if (!resources)
-    return resources.error();
-  return job_translator{options, script, who, std::move(resources.value())}
-    .translate();
+  auto resources = COPPICE_TRY(plan_allocation(options, cluster));
+  return job_translator{options, script, who, std::move(resources)}.translate();
 }
 
 } // namespace coppice::slurm

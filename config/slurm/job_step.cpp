@@ -7,6 +7,7 @@
 #include "config/slurm/gpu_binding.hpp"
 #include "config/slurm/job_variables.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -50,10 +51,7 @@ words hosts_of_job(const variables& job) {
 }
 
 std::string join_numbers(const std::vector<uint32_t>& xs) {
-  words out;
-  for (auto x : xs)
-    out.push_back(std::to_string(x));
-  return join_list(out);
+  return join(xs, ",", [](auto x) { return std::to_string(x); });
 }
 
 /// Applies `--nodelist` and `--exclude`. Nodes may have the same host, so a
@@ -67,6 +65,8 @@ result<std::vector<uint32_t>> find_candidates(const parsed_options& options,
   auto excluded = expand_hosts(options.text("exclude"));
   if (!wanted || !excluded)
     return invalid_option(wanted ? "exclude" : "nodelist");
+  wanted = as_in_node_list(std::move(*wanted), job);
+  excluded = as_in_node_list(std::move(*excluded), job);
   std::multiset<std::string> left{wanted->begin(), wanted->end()};
   std::multiset<std::string> avoided{excluded->begin(), excluded->end()};
   auto first = parse_number(options.text("relative", "0"));
@@ -87,12 +87,9 @@ result<std::vector<uint32_t>> find_candidates(const parsed_options& options,
 
 result<> plan_tasks(const parsed_options& options, const variables& job,
                     step_plan& out) {
-  auto request = parse_task_request(options);
-  auto candidates = request ? find_candidates(options, job) : request.error();
-  if (!candidates)
-    return candidates.error();
-  auto& asked = request.value();
-  out.candidates = std::move(candidates.value());
+  auto asked = COPPICE_TRY(parse_task_request(options));
+  auto candidates = COPPICE_TRY(find_candidates(options, job));
+  out.candidates = std::move(candidates);
   auto usable = static_cast<uint32_t>(out.candidates.size());
   if (std::max(asked.min_nodes, 1u) > usable)
     return refuse_step(
@@ -132,11 +129,9 @@ result<> plan_gpus(parsed_options options, const variables& job,
   if (auto inherited = value_in(job, "SLURM_GPUS_PER_TASK");
       !asks && !inherited.empty() && !job.contains("SLURM_STEP_ID"))
     options.given.emplace_back("gpus-per-task", inherited);
-  auto gpus = parse_gpu_options(options, tasks_in_block(out.tasks, out.nodes),
-                                out.nodes);
-  if (!gpus)
-    return gpus.error();
-  out.gpus = gpus.value().count;
+  auto gpus = COPPICE_TRY(parse_gpu_options(
+    options, tasks_in_block(out.tasks, out.nodes), out.nodes));
+  out.gpus = gpus.count;
   out.gpus_per_task
     = parse_gpus(options.text("gpus-per-task")).value_or(gpu_request{}).count;
   return ok();
@@ -146,7 +141,7 @@ result<> plan_gpus(parsed_options options, const variables& job,
 std::optional<words> gpus_of_task(const parsed_options& options,
                                   const step_plan& plan, const step_part& part,
                                   uint32_t local_task) {
-  if (part.gpus.empty() && lower_case(options.text("gres")) == "none")
+  if (part.gpus.empty() && to_lower(options.text("gres")) == "none")
     return words{};
   auto gpus = part.gpus.empty() ? plan.job_gpus : words{};
   for (auto i : part.gpus)
@@ -185,8 +180,7 @@ result<step_plan> plan_step(const parsed_options& options,
   out.job_cpus = count_in_variable(job, "SLURM_CPUS_ON_NODE", 1);
   // A step inside a step would wait for its own processors.
   out.overlaps = options.has("overlap") || job.contains("SLURM_STEP_ID");
-  if (auto okay = plan_tasks(options, job, out); !okay)
-    return okay.error();
+  COPPICE_TRY(plan_tasks(options, job, out));
   auto block = tasks_in_block(out.tasks, out.nodes);
   auto inherited = options.has("exact")
                      ? 1
@@ -224,7 +218,8 @@ variables task_environment(const parsed_options& options, const variables& job,
   auto local_task = task - tasks.front();
   auto out = exported_variables(options.text("export", "ALL"), job);
   for (auto& x : job)
-    if (is_set_for_each_job(x.first) || x.first.starts_with("SLURM_"))
+    if (is_set_for_each_job(x.first) || x.first.starts_with("SLURM_")
+        || x.first == "TMPDIR" || describes_network(job, x.first))
       out.insert(x);
   auto set = [&](std::string_view names, uint32_t value) {
     for (auto& name : split_list(names, " "))
@@ -252,7 +247,8 @@ variables task_environment(const parsed_options& options, const variables& job,
     if (rank < hosts.size())
       own_hosts.push_back(hosts[rank]);
   out["SLURM_STEP_NODELIST"] = join_list(own_hosts);
-  out["SLURM_LAUNCH_NODE_IPADDR"] = hosts.size() > 1 ? hosts[0] : "127.0.0.1";
+  out["SLURM_LAUNCH_NODE_IPADDR"]
+    = split(value_in(job, addresses_variable, "127.0.0.1"), ',')[0];
   // Each task of an MPI program would silently run as a separate program with
   // one rank. Unless mpirun starts them, these make Open MPI abort with advice,
   // and MPICH ask srun.

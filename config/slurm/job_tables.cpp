@@ -160,9 +160,7 @@ result<std::string> render_queue(const std::vector<job_record>& jobs,
                             : row["node"];
   }
   auto order = options.text("sort", options.has("start") ? "S,i" : "P,t,i");
-  auto sorted = layout ? sort_rows(rows, order, queue_fields) : layout.error();
-  if (!sorted)
-    return sorted.error();
+  COPPICE_TRY(layout ? sort_rows(rows, order, queue_fields) : layout.error());
   auto out
     = options.has("noheader") ? "" : render_heading(layout.value()) + '\n';
   for (auto& row : rows)

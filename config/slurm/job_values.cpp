@@ -5,10 +5,10 @@
 
 #include "config/node/index_ranges.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <ctime>
 #include <tuple>
 
@@ -114,11 +114,8 @@ std::string join_ranges(const words& numbers) {
 } // namespace
 
 std::optional<uint64_t> parse_number(std::string_view text, uint64_t max) {
-  uint64_t out = 0;
-  auto* end = text.data() + text.size();
-  auto [rest, code] = std::from_chars(text.data(), end, out);
-  return code == std::errc{} && rest == end && out <= max ? std::optional{out}
-                                                          : std::nullopt;
+  auto out = coppice::parse_number<uint64_t>(text);
+  return out <= max ? out : std::nullopt;
 }
 
 // -- ids ----------------------------------------------------------------------
@@ -152,7 +149,7 @@ words split_outside_brackets(std::string_view text) {
 // -- times --------------------------------------------------------------------
 
 std::optional<int64_t> parse_time_limit(std::string_view text) {
-  if (auto name = lower_case(text);
+  if (auto name = to_lower(text);
       name == "infinite" || name == "unlimited" || name == "-1")
     return 0;
   constexpr std::array<uint64_t, 4> units{86'400, 3'600, 60, 1};
@@ -191,7 +188,7 @@ std::optional<int64_t> parse_date(std::string_view text, int64_t now,
                                {"noon", "12:00"},
                                {"fika", "15:00"},
                                {"teatime", "16:00"}};
-  auto word = lower_case(text);
+  auto word = to_lower(text);
   if (word.starts_with("now")) {
     auto offset = word == "now" ? std::optional<int64_t>{0}
                                 : parse_time_offset(word.substr(3));
@@ -230,7 +227,7 @@ std::string format_date(int64_t time, const char* format) {
 std::optional<uint64_t> parse_memory(std::string_view text) {
   auto [digits, rest] = cut_digits(text);
   auto count = parse_number(digits);
-  auto unit = lower_case(rest.empty() ? "m" : rest);
+  auto unit = to_lower(rest.empty() ? "m" : rest);
   auto power = std::string_view{"kmgt"}.find(unit[0]);
   if (!count || power == text.npos
       || (unit.size() > 1 && unit.substr(1) != "b" && unit.substr(1) != "ib"))
@@ -255,7 +252,7 @@ std::optional<gpu_request> parse_gpus(std::string_view text) {
 }
 
 std::optional<gpu_request> parse_gres(std::string_view text) {
-  if (lower_case(text) == "none")
+  if (to_lower(text) == "none")
     return gpu_request{};
   if (text.starts_with("gres:") || text.starts_with("gres/"))
     text.remove_prefix(5);

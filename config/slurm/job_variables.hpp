@@ -4,6 +4,7 @@
 #pragma once
 
 #include "config/slurm/option_parser.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <chrono>
@@ -30,7 +31,7 @@ inline constexpr auto script_variable = "COPPICE_SLURM_SCRIPT";
 inline constexpr auto pwd_variable = "COPPICE_SLURM_PWD";
 /// Soft resource limits, such as `STACK=8388608,NOFILE=1024`.
 inline constexpr auto limits_variable = "COPPICE_SLURM_LIMITS";
-inline constexpr auto uid_variable = "COPPICE_SLURM_UID";
+inline constexpr auto uid_variable = slurm_uid_variable;
 
 /// `scontrol requeue` changes this variable, because a task restarts only if
 /// its spec has changed.
@@ -39,8 +40,14 @@ inline constexpr auto requeue_variable = "COPPICE_SLURM_REQUEUED";
 /// Tells `srun` to start only some tasks of a step; see `step_part`.
 inline constexpr auto part_variable = "COPPICE_SLURM_PART";
 
-/// The value that the node gave to GLOO_SOCKET_IFNAME.
-inline constexpr auto interface_variable = "COPPICE_SLURM_INTERFACE";
+/// The working folder of a rank of a task with `mpi`, without symbolic links.
+inline constexpr auto work_variable = "COPPICE_SLURM_WORK";
+
+/// The hosts of a job on several nodes, as in COPPICE_HOSTFILE.
+inline constexpr auto addresses_variable = "COPPICE_SLURM_ADDRESSES";
+
+/// The subnet that the wrapper has told Open MPI to use.
+inline constexpr auto subnet_variable = "COPPICE_SLURM_SUBNET";
 
 /// The wrapper forwards signal N to the job script. It forwards the real-time
 /// signal `step_signal_offset + N` to the job's steps, as signal N.
@@ -54,8 +61,14 @@ inline constexpr int whole_job_signal = SIGURG;
 /// The time between SIGTERM and SIGKILL, which Slurm calls KillWait.
 inline constexpr std::chrono::seconds kill_wait{30};
 
+/// Returns whether Slurm sets a variable to describe one job or step.
+bool describes_allocation(std::string_view name);
+
 /// Returns whether Slurm or a worker sets a variable for each job.
 bool is_set_for_each_job(std::string_view name);
+
+/// Returns whether a variable of *job* describes the network of its nodes.
+bool describes_network(const variables& job, const std::string& name);
 
 /// Returns the variables that `--export=VALUE` selects from *environment*.
 variables exported_variables(std::string_view value,
@@ -76,9 +89,27 @@ struct job_instance {
 variables instance_variables(const job_instance& x,
                              const variables& environment);
 
+/// Replaces the paths in *text* that belong to the node of `srun` with those of
+/// another node: the folders of the attempt and of its setup.
+std::string with_paths_of_node(std::string text, const variables& caller,
+                               const variables& node);
+
 /// Returns the environment of `srun` as it is on another node of its job.
 /// @param node The environment that the wrapper of that node has.
 variables environment_on_node(variables caller, const variables& node);
+
+/// Returns the host names of a job's nodes if they differ, and if each resolves
+/// to its entry of *hosts*. Otherwise returns *hosts*.
+words choose_node_list(const words& hosts, const variables& job);
+
+/// Replaces each address or host name of a job's node with that node's entry in
+/// SLURM_JOB_NODELIST.
+words as_in_node_list(words xs, const variables& job);
+
+/// Returns the variables that keep Open MPI on the interfaces of *hosts*; none
+/// if *job*, its *script* or a file of Open MPI chooses interfaces.
+variables open_mpi_variables(const words& hosts, const variables& job,
+                             std::string_view script);
 
 /// Returns the values for `fill_file_pattern` in a job or a step.
 std::map<char, std::string> file_pattern_values(const variables& environment);

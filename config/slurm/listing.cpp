@@ -7,9 +7,8 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
 
 #include <algorithm>
 #include <cstring>
@@ -81,20 +80,20 @@ parse_percent_format(std::string_view text,
 result<listing_layout> parse_named_format(std::string_view text,
                                           std::span<const listing_field> fields,
                                           std::string_view empty_fields) {
-  if (lower_case(text) == "all")
+  if (to_lower(text) == "all")
     return all_columns(fields);
-  auto empty = split_list(lower_case(empty_fields), " ");
+  auto empty = split_list(to_lower(empty_fields), " ");
   listing_layout out;
   for (auto& entry : split_list(text)) {
     auto colon = entry.find(':');
-    auto name = lower_case(entry.substr(0, colon));
+    auto name = to_lower(entry.substr(0, colon));
     auto field = std::ranges::find_if(
-      fields, [&](auto& x) { return lower_case(x.name) == name; });
+      fields, [&](auto& x) { return to_lower(x.name) == name; });
     auto has_values = field != fields.end();
     if (!has_values && std::ranges::count(empty, name) == 0)
       return invalid_format(entry);
     auto& column = out.emplace_back(listing_column{
-      has_values ? std::string{field->heading} : boost::to_upper_copy(name),
+      has_values ? std::string{field->heading} : to_upper(name),
       has_values ? field->key : "", colon == entry.npos ? 20u : 0u});
     if (colon == entry.npos)
       continue;

@@ -5,8 +5,7 @@
 
 #include "config/slurm/allocation.hpp"
 #include "config/slurm/listing.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -196,7 +195,7 @@ bool is_node_selected(const proto::Node& x, const variables& row,
          && passes(expand_hosts(options.text("nodes")).value_or(words{""}),
                    [&](auto& y) { return y == x.name(); })
          && passes(options.list("states"), [&](auto& y) {
-              auto state = lower_case(y);
+              auto state = to_lower(y);
               return state == "all" || row.at("state").starts_with(state)
                      || row.at("shortstate") == state;
             });
@@ -230,31 +229,26 @@ result<std::string> render_partitions(const proto::NodesReply& cluster,
       partition_width = std::max(partition_width, name.size());
       name_width = std::max(name_width, x->name().size());
     }
-  auto layout = node_layout(options, partition_width, name_width);
-  if (!layout)
-    return layout.error();
+  auto layout = COPPICE_TRY(node_layout(options, partition_width, name_width));
   std::map<std::pair<std::string, std::string>, node_group> groups;
   for (auto& [name, nodes] : partitions)
     for (auto* x : nodes)
       if (auto row = node_row(*x, name, name == default_partition);
           is_node_selected(*x, row, options))
         groups
-          .try_emplace({options.has("Node") ? x->name() : "",
-                        render_row(layout.value(), row)},
-                       node_group{row})
+          .try_emplace(
+            {options.has("Node") ? x->name() : "", render_row(layout, row)},
+            node_group{row})
           .first->second.add(*x);
   std::vector<variables> rows;
   for (auto& [key, group] : groups)
     rows.push_back(std::move(group).finish());
-  if (auto sorted = sort_rows(
-        rows, options.text("sort", options.has("Node") ? "N" : "P,-t"),
-        node_fields);
-      !sorted)
-    return sorted.error();
-  auto out
-    = options.has("noheader") ? "" : render_heading(layout.value()) + '\n';
+  COPPICE_TRY(
+    sort_rows(rows, options.text("sort", options.has("Node") ? "N" : "P,-t"),
+              node_fields));
+  auto out = options.has("noheader") ? "" : render_heading(layout) + '\n';
   for (auto& row : rows)
-    out += render_row(layout.value(), row) + '\n';
+    out += render_row(layout, row) + '\n';
   return out;
 }
 
@@ -281,9 +275,8 @@ variables node_details(const proto::NodesReply& cluster, bool is_one_line) {
     row["busy"] = std::to_string(busy_slots(*x));
     row["state"] = row["state"] == "draining"  ? "MIXED+DRAIN"
                    : row["state"] == "drained" ? "IDLE+DRAIN"
-                   : row["state"] == "down*"
-                     ? "DOWN+NOT_RESPONDING"
-                     : boost::to_upper_copy(row["state"]);
+                   : row["state"] == "down*"   ? "DOWN+NOT_RESPONDING"
+                                               : to_upper(row["state"]);
     out[x->name()] = render_details(lines, row, is_one_line);
   }
   return out;

@@ -4,8 +4,7 @@
 #include "config/slurm/option_parser.hpp"
 
 #include "runtime/text/spelling.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -111,8 +110,7 @@ private:
                            + in_quotes(letters.substr(0, 1)));
       if (found[0]->may_have_value && letters.size() > 1)
         return add(*found[0], letters.substr(1));
-      if (auto okay = add_with_next(*found[0]); !okay)
-        return okay;
+      COPPICE_TRY(add_with_next(*found[0]));
     }
     return ok();
   }
@@ -156,26 +154,12 @@ std::string list_options(const std::string& heading, std::string_view list) {
 } // namespace
 
 words split_list(std::string_view text, std::string_view separators) {
-  words out;
-  for (size_t end = 0; end != text.npos;) {
-    auto begin = text.find_first_not_of(separators, end);
-    if (begin == text.npos)
-      break;
-    end = text.find_first_of(separators, begin);
-    out.emplace_back(text.substr(begin, end - begin));
-  }
-  return out;
+  auto parts = split_words(text, separators);
+  return words(parts.begin(), parts.end());
 }
 
 std::string join_list(const words& xs, std::string_view separator) {
-  std::string out;
-  for (auto& x : xs)
-    out.append(&x == xs.data() ? "" : separator).append(x);
-  return out;
-}
-
-std::string lower_case(std::string_view text) {
-  return boost::algorithm::to_lower_copy(std::string{text});
+  return join(xs, separator);
 }
 
 std::string value_in(const variables& xs, std::string_view name,

@@ -24,8 +24,6 @@ words split_list(std::string_view text, std::string_view separators = ",");
 
 std::string join_list(const words& xs, std::string_view separator = ",");
 
-std::string lower_case(std::string_view text);
-
 /// Returns the value of a variable, or *fallback* if it is not set.
 std::string value_in(const variables& xs, std::string_view name,
                      std::string_view fallback = {});

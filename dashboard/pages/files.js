@@ -55,6 +55,6 @@ function FilePages({ task }) {
 
 /** @param {{task: Json}} props */
 export function Files({ task }) {
-  const mayHave = task.jobs || (task.spec?.exec?.files?.outputs && (task.pieces || task.state === 'SUCCEEDED'));
+  const mayHave = task.jobs || (task.spec?.exec && (task.pieces || task.state === 'SUCCEEDED'));
   return mayHave && html`<${FilePages} key="${task.id} ${task.state}" task=${task} />`;
 }

@@ -5,26 +5,31 @@
 import { html } from '../base.js';
 import { askTasks, usePolled } from '../api.js';
 import { Empty, Section, State, Trouble } from '../parts.js';
-import { causeOf, compareTexts, count, hasEnded, took } from '../words.js';
+import { causeOf, compareTexts, count, hasEnded, took, whyNotRun } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
 const pageSize = 50;
 
 /** The task states that each tab lists. The keys match a job's piece counts. @type {Record<string, string[]>} */
-const tabs = { failed: ['failed', 'timed_out'], running: ['running', 'leased'], succeeded: ['succeeded'], all: [] };
+const tabs = {
+  failed: ['failed', 'timed_out'], running: ['running', 'leased'], succeeded: ['succeeded'], skipped: ['skipped'],
+  all: [],
+};
 
 /** Maximum number of pieces in a sorted list. Sorting happens in the browser, which must load them all first. */
 const maxSorted = 10_000;
 
 /** @param {{x: Json}} props */
 const Piece = ({ x }) => html`<tr>
-  <td class="whole"><a href="#/tasks/${x.id}">piece ${x.piece ?? 0}</a></td><td><${State} state=${x.state} /></td>
-  <td class="soft item" title=${x.item}>${x.item}</td><td class="wide num">${x.attempt}</td>
-  <td class="wide num">${x.beganMs && x.state !== 'WAITING'
+  <td class="whole"><a href="#/tasks/${x.id}">${x.pieceName ?? `piece ${x.piece ?? 0}`}</a></td>
+  <td><${State} state=${x.state} /></td>
+  <td class="soft item" title=${x.item}>${x.item}</td><td class="wide num">${x.reusedFrom ? 'reused' : x.attempt}</td>
+  <td class="wide num">${x.beganMs && x.state !== 'WAITING' && x.state !== 'SKIPPED'
     && took((hasEnded(x.state) ? x.changedMs : Date.now()) - x.beganMs)}</td>
   <td class="cut soft" title=${causeOf(x)}><a href="#/tasks/${x.id}">
-    ${causeOf(x) ?? x.result ?? [x.node && `on ${x.node}`, x.progress?.message].filter(Boolean).join(': ')}</a></td>
+    ${causeOf(x) ?? x.result ?? whyNotRun(x)
+      ?? [x.node && `on ${x.node}`, x.progress?.message].filter(Boolean).join(': ')}</a></td>
 </tr>`;
 
 /**
@@ -68,7 +73,7 @@ function PiecePage({ job, tab, after, order }) {
 
 /** The URL holds the tab and the page, so Back restores them. @param {{job: Json, query: URLSearchParams}} x */
 export function Pieces({ job, query }) {
-  const names = Object.keys(tabs);
+  const names = Object.keys(tabs).filter((x) => x !== 'skipped' || job.pieces.skipped);
   const tab = names.find((x) => x === query.get('pieces')) ?? (job.pieces.failed ? 'failed' : 'all');
   const after = query.get('after');
   const order = query.get('order')?.match(/^-?(item|result)$/)?.[0];

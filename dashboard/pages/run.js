@@ -7,7 +7,7 @@ import { askTasks, mayChange, mayEdit, mayStop, usePolled } from '../api.js';
 import { CauseOutput } from '../output.js';
 import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
-import { causeOf, clock, count, hasEnded, hasFailed, ownTime, plural, stateWord, took } from '../words.js';
+import { causeOf, clock, count, hasEnded, hasFailed, ownTime, plural, stateWord, took, whyNotRun } from '../words.js';
 import { Change } from './change.js';
 import { Files } from './files.js';
 
@@ -64,9 +64,11 @@ function noteOf({ jobs }) {
   if (jobs.length > 1) return `${done} have ended, ${jobs.filter((x) => x.state === 'RUNNING').length} run`;
   if (only.person) return 'waits for approval';
   if (causeOf(only)) return causeOf(only);
-  if (!only.pieces) return only.result || only.progress?.message;
-  const { succeeded, running, failed: bad, count: all } = only.pieces;
-  return `${count(succeeded)} of ${count(all)}, ${count(running)} running${bad ? `, ${count(bad)} failed` : ''}`;
+  if (!only.pieces) return [whyNotRun(only), only.result].filter(Boolean).join('; ') || only.progress?.message;
+  const { succeeded, running, count: all } = only.pieces;
+  const others = ['failed', 'skipped', 'reused'].filter((x) => only.pieces[x])
+    .map((x) => `${count(only.pieces[x])} ${x}`);
+  return [`${count(succeeded)} of ${count(all)}`, `${count(running)} running`, ...others].join(', ');
 }
 
 function Row({ group, begin, end }) {
@@ -86,14 +88,23 @@ function Row({ group, begin, end }) {
     <td class="wide buttons">${jobs.length === 1 && html`<${Rerun} job=${only} />`}</td></tr>`;
 }
 
+/** @param {{path: string, run: import('../words.js').Json}} props */
+function UseLatest({ path, run }) {
+  const [keeps, setKeeps] = useState(false);
+  return html`<${Action} name="Use latest flow" path="${path}/retry?latest=true${keeps ? '&reuse=*' : ''}"
+    isAllowed=${mayEdit(run) && !run.spec?.flow?.isFromFile}
+    what="Failed jobs run again, as the flow defines them now. Jobs with reuse run again if their work has changed.">
+    <label><input type="checkbox" checked=${keeps} onChange=${() => setKeeps(!keeps)} />
+      Keep the results of other finished jobs even if they have changed</label><//>`;
+}
+
 const Actions = ({ id, run, person }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(run.state)) {
-    return run.state !== 'SUCCEEDED' && html`<${Change} task=${run} />
+    return html`${run.state !== 'SUCCEEDED' && html`<${Change} task=${run} />
       <${Action} name="Try again" path="${path}/retry" isAllowed=${mayChange(run)}
-      what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />
-      <${Action} name="Use latest flow" path="${path}/retry?latest=true" isAllowed=${mayEdit(run)}
-        what="Jobs that succeeded are kept. The others run again, as the flow defines them now." />`;
+      what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />`}
+      <${UseLatest} path=${path} run=${run} />`;
   }
   return mayStop(run) && html`${person && html`<${Action} name="Approve ${person.name}"
       path="v1/tasks/${person.id}/resume" isAllowed=${mayChange(run)}

@@ -6,7 +6,7 @@ import { html, useState } from '../base.js';
 import { mayChange, mayStop, usePolled } from '../api.js';
 import { CauseOutput, TaskOutput } from '../output.js';
 import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../parts.js';
-import { bytes, causeOf, count, date, hasEnded, shownState, took } from '../words.js';
+import { bytes, causeOf, count, date, hasEnded, pieceName, shownState, took, whyNotRun } from '../words.js';
 import { Change } from './change.js';
 import { Files } from './files.js';
 import { LiveUsage, Outlook } from './live_usage.js';
@@ -42,7 +42,8 @@ const Actions = ({ id, task, again }) => {
       what="Its command gets SIGTERM, and SIGKILL if it has not ended 10 s later. Its checkpoints are kept." />`;
 };
 
-const endOf = (x) => x.cause?.text ?? [x.error?.message, x.output?.line].filter(Boolean).join(': ');
+const endOf = (x) => x.cause?.text
+  ?? (x.reason === 'REUSED' ? 'it was reused' : [x.error?.message, x.output?.line].filter(Boolean).join(': '));
 
 /// @param choose Shows its output. Absent for the rounds of a run or a distributed job, which run on no node.
 const Attempt = ({ x, choose }) => html`<tr>
@@ -71,10 +72,10 @@ function Attempts({ task, choose }) {
 const isPiece = (task) => task.piece !== undefined;
 const hasParts = (task) => task.jobs || task.pieces;
 
-const Relatives = ({ task: { parent, piece, rank } }) => html`
+const Relatives = ({ task, task: { parent, piece, rank } }) => html`
   ${parent && (piece === undefined && !rank
     ? html`<p class="text">It is a job of run <a href="#/flows/${parent}">${parent}</a>.</p>`
-    : html`<p class="text">It is ${rank ? `rank ${rank}` : `piece ${piece}`} of <a
+    : html`<p class="text">It is ${rank ? `rank ${rank}` : `piece ${pieceName(task)}`} of <a
       href="#/tasks/${parent}">${parent}</a>.</p>`)}`;
 
 const Checkpoint = ({ task: { checkpoint, checkpointRefused, checkpointUpload } }) => html`
@@ -90,6 +91,13 @@ const Usage = ({ pieces }) => pieces?.median && html`<p class="soft">
   ${` and ${took(Number(pieces.largest.cpuMs))}.`}</p>`;
 
 /** @param {{task: import('../words.js').Json}} props */
+const Reuse = ({ task, task: { pieces, reusedFrom, reusedAttempt } }) => html`
+  ${pieces?.reused && html`<p>${count(pieces.reused)} of its pieces did not run, because their work was reused.</p>`}
+  ${whyNotRun(task) && html`<p>It did not run: ${reusedAttempt
+    ? html`reused from <a href="#/tasks/${reusedFrom}">${reusedFrom}</a>`
+    : `${whyNotRun(task)}${reusedFrom ? ', which has left the history' : ''}`}.</p>`}`;
+
+/** @param {{task: import('../words.js').Json}} props */
 const People = ({ task: { owner, actions = [] } }) => html`
   ${owner && html`<p class="soft">Owner: <a href="#/tasks?owner=${encodeURIComponent(owner)}">${owner}</a></p>`}
   ${actions.filter((x, i) => x.kind !== 'ACCESSED' || i >= actions.length - 5)
@@ -102,10 +110,11 @@ const Notes = ({ task, reasons }) => html`
   ${(task.state === 'WAITING' || task.queued) && reasons?.lines?.map((x) => html`<p class="soft">${x}</p>`)}
   ${task.state === 'WAITING' && reasons?.startMs
     && html`<p>Expected to start on ${reasons.startNode} by ${date(reasons.startMs)}.</p>`}
+  <${Reuse} task=${task} />
   ${task.result && html`<p>Result: ${task.result}</p>`}
   ${task.resultLost && html`<p>The result is lost: ${task.resultLost}</p>`}
   ${task.warning && html`<p>Warning: ${task.warning}</p>`}
-  ${task.removalMs && html`<p class="soft">It is kept with its outputs until ${date(task.removalMs)}.</p>`}
+  ${task.removalMs && html`<p class="soft">It is kept with its outputs at least until ${date(task.removalMs)}.</p>`}
   <${Outlook} task=${task} /><${People} task=${task} />
   <${Usage} pieces=${task.pieces} /><${Checkpoint} task=${task} /><${Relatives} task=${task} />`;
 
@@ -128,6 +137,10 @@ function Story({ task, notes }) {
 /// The output of the chosen attempt; 0: of the latest.
 function OwnOutput({ task, chosen }) {
   const attempt = chosen || task.attempt;
+  if (task.reusedFrom && attempt === task.attempt) {
+    return task.reusedAttempt && html`<${TaskOutput} key=${task.reusedFrom} id=${task.reusedFrom}
+      attempt=${task.reusedAttempt} title="Output of ${task.reusedFrom}" />`;
+  }
   const isLive = task.attempts?.some((x) => x.number === attempt && !x.endedMs);
   return task.attempts && html`<${TaskOutput} key=${attempt} id=${task.id} attempt=${attempt} isLive=${isLive}
     title="Output of attempt ${attempt}" />`;
@@ -162,7 +175,7 @@ export function Task({ name, query }) {
     <${Title} sub=${html`${id} of ${task.product}, submitted <${Ago} ms=${task.submittedMs} /> ago`}
       actions=${html`${task.parent && !isPiece(task) && !task.rank && html`<${Rerun} job=${task} done=${again} />`}
         <${Actions} id=${id} task=${task} again=${again} />`}>
-      ${titleOf(task)}${isPiece(task) && `, piece ${task.piece}`}${task.rank && `, rank ${task.rank}`}<//>
+      ${titleOf(task)}${isPiece(task) && `, piece ${pieceName(task)}`}${task.rank && `, rank ${task.rank}`}<//>
     <${Trouble} why=${why} /><${Story} task=${task} notes=${notes} />
     ${task.gang?.ranks && html`<${Ranks} gang=${task.gang} />`}
     ${task.usage && html`<${LiveUsage} key=${task.attempt} task=${task} />`}

@@ -8,6 +8,7 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/text/size_text.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -43,8 +44,8 @@ result<std::string> read_chunk_range(const std::filesystem::path& path,
 } // namespace
 
 std::string chunk_subfolder(unsigned number) {
-  constexpr std::string_view digits = "0123456789abcdef";
-  return {digits[number / 16 % 16], digits[number % 16]};
+  auto byte = static_cast<char>(number);
+  return to_hex({&byte, 1});
 }
 
 // -- writing ------------------------------------------------------------------
@@ -67,10 +68,8 @@ result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
     if (!is_object_id(part.id(), object_kind::chunk)
         || part.offset() + part.data().size() > large_chunk_bytes)
       return error{ec::invalid_argument, "a part of a chunk is invalid"};
-    if (auto done = write_draft(draft_of(part.id(), x.upload()), part.offset(),
-                                part.data());
-        !done)
-      return done.error();
+    COPPICE_TRY(
+      write_draft(draft_of(part.id(), x.upload()), part.offset(), part.data()));
   }
   proto::ChunksReply out;
   std::set<std::filesystem::path> folders;
@@ -79,22 +78,18 @@ result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
         || chunk.size() > large_chunk_bytes)
       return error{ec::invalid_argument, "a chunk is invalid"};
     auto draft = draft_of(chunk.id(), x.upload());
-    auto data = read_chunk_range(draft, 0, chunk.size() + 1);
-    if (!data)
-      return data.error();
-    if (!is_whole(chunk, data.value()))
+    auto data = COPPICE_TRY(read_chunk_range(draft, 0, chunk.size() + 1));
+    if (!is_whole(chunk, data))
       return error{ec::not_found,
                    "parts of a chunk were lost or damaged in transit"};
     if (!is_chunk_file(chunk))
-      set_sums(chunk, data.value());
-    if (auto done = publish(draft, chunk); !done)
-      return done.error();
+      set_sums(chunk, data);
+    COPPICE_TRY(publish(draft, chunk));
     folders.insert(path_of(chunk).parent_path());
     *out.add_committed() = std::move(chunk);
   }
   for (auto& folder : folders)
-    if (auto done = sync_folder(folder); !done)
-      return done.error();
+    COPPICE_TRY(sync_folder(folder));
   return out;
 }
 
@@ -108,14 +103,12 @@ result<> chunk_folder::put(const proto::FileObject& x, std::string_view data) {
 
 result<> chunk_folder::take_from(chunk_folder& other,
                                  const proto::FileObject& x) {
-  auto data = other.read(x, 0, x.size());
-  if (!data)
-    return data.error();
+  auto data = COPPICE_TRY(other.read(x, 0, x.size()));
   auto path = path_of(x);
   if (make_subfolder(path.parent_path())
       && ::link(other.path_of(x).c_str(), path.c_str()) == 0)
     return sync_folder(path.parent_path());
-  return put(x, data.value());
+  return put(x, data);
 }
 
 void chunk_folder::remove(const proto::FileObject& x) {
@@ -143,12 +136,10 @@ result<> chunk_folder::write_draft(const std::filesystem::path& draft,
     return unique_fd{
       ::open(draft.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   };
-  if (auto okay = check_free_disk_space(data.size()); !okay)
-    return okay;
+  COPPICE_TRY(check_free_disk_space(data.size()));
   auto file = open();
   if (!file && errno == ENOENT) {
-    if (auto made = make_subfolder(draft.parent_path()); !made)
-      return made;
+    COPPICE_TRY(make_subfolder(draft.parent_path()));
     file = open();
   }
   if (!file)
@@ -189,8 +180,8 @@ result<> chunk_folder::make_subfolder(const std::filesystem::path& path) const {
   for (auto& folder : all)
     if (::mkdir(folder.c_str(), 0700) != 0 && errno != EEXIST)
       return file_refusal(folder, "cannot be created", errno);
-  auto done = sync_folder(dir_);
-  return done ? sync_folder(dir_.parent_path()) : done;
+  COPPICE_TRY(sync_folder(dir_));
+  return sync_folder(dir_.parent_path());
 }
 
 // -- reading ------------------------------------------------------------------

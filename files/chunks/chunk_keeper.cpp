@@ -120,10 +120,8 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
   auto is_due = [&] { return keeper_clock::now() >= until; };
   auto may_batch = true;
   while (complete_to_ < last_chunk) {
-    auto page = rows_after(complete_to_);
-    if (!page)
-      return page.error();
-    auto& rows = page.value().objects();
+    auto page = COPPICE_TRY(rows_after(complete_to_));
+    auto& rows = page.objects();
     // The numbers after the last row are those of erased chunks.
     auto reached = rows.empty() ? last_chunk : complete_to_;
     row_list absent;
@@ -133,7 +131,7 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
         if (x.number() > settled_to_)
           break;
         done = count_missing_bytes(how, settled_to_.value_or(0));
-        may_batch = may_batch && fetch_batch(how, page.value(), x.number());
+        may_batch = may_batch && fetch_batch(how, page, x.number());
         if (done && !chunks_->folder.has(x))
           done = fetch_one(how, x, absent);
         if (!done)
@@ -144,8 +142,7 @@ result<bool> chunk_keeper::fetch_missing(const file_access& how,
       if (is_due())
         break;
     }
-    if (auto reported = give_up(how, absent); !reported)
-      return reported.error();
+    COPPICE_TRY(give_up(how, absent));
     auto has_advanced = std::exchange(complete_to_, reached) < reached;
     if (!done)
       return done.error();
@@ -180,10 +177,8 @@ result<> chunk_keeper::fetch_one(const file_access& how,
   auto data = fetch_from_peers(how, chunks_->snapshot(), x, 0, x.size());
   if (!data && data.error().code == ec::not_found)
     absent.push_back(x);
-  else if (auto done
-           = data ? chunks_->folder.put(x, data.value()) : data.error();
-           !done)
-    return done;
+  else
+    COPPICE_TRY(data ? chunks_->folder.put(x, data.value()) : data.error());
   missing_bytes_ -= std::min<uint64_t>(missing_bytes_, x.size());
   return ok();
 }
@@ -192,12 +187,10 @@ result<> chunk_keeper::count_missing_bytes(const file_access& how,
                                            uint64_t last_chunk) {
   counted_to_ = std::max(counted_to_, complete_to_);
   while (counted_to_ < last_chunk && !how.is_cancelled()) {
-    auto page = rows_after(counted_to_);
-    if (!page)
-      return page.error();
-    if (page.value().objects().empty())
+    auto page = COPPICE_TRY(rows_after(counted_to_));
+    if (page.objects().empty())
       counted_to_ = last_chunk;
-    for (auto& x : page.value().objects()) {
+    for (auto& x : page.objects()) {
       counted_to_ = std::min(x.number(), last_chunk);
       if (x.number() <= last_chunk && !chunks_->folder.has(x))
         missing_bytes_ += x.size();
@@ -217,12 +210,10 @@ result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
     request.add_find(x.id());
     numbers.insert(x.number());
   }
-  auto current = query_store(how, std::move(request));
-  if (!current)
-    return current.error();
+  auto current = COPPICE_TRY(query_store(how, std::move(request)));
   proto::Request report;
   std::set<uint64_t> newly_lost;
-  for (auto& x : current.value().objects())
+  for (auto& x : current.objects())
     if (numbers.contains(x.number())) {
       lost_[x.number()] = x.id();
       if (!x.damaged())
@@ -233,8 +224,8 @@ result<> chunk_keeper::give_up(const file_access& how, const row_list& xs) {
   log_losses(newly_lost);
   if (!report.has_store_files())
     return ok();
-  auto reply = send_one_request(how, std::move(report));
-  return reply ? result<>{ok()} : reply.error();
+  COPPICE_TRY(send_one_request(how, std::move(report)));
+  return ok();
 }
 
 // -- upkeep -------------------------------------------------------------------
@@ -263,17 +254,15 @@ result<> chunk_keeper::delete_orphans(const file_access& how) {
       proto::SweepFilesRequest request;
       for (auto& x : files)
         request.add_find(x.id());
-      auto found = rows_(request);
-      if (!found)
-        return found.error();
+      auto found = COPPICE_TRY(rows_(request));
       std::set<std::string> named;
-      for (auto& row : found.value().objects())
+      for (auto& row : found.objects())
         if (is_chunk_file(row))
           named.insert(chunk_name(row));
       // A file with a later ticket may get its row in an entry that this
       // replica has not applied yet.
       for (auto& x : files)
-        if (x.ticket_ms() < found.value().head().least_ticket_ms()
+        if (x.ticket_ms() < found.head().least_ticket_ms()
             && !named.contains(chunk_name(x)))
           folder.remove(x);
     }
@@ -288,10 +277,8 @@ result<> chunk_keeper::reconcile_lost() {
            && std::cmp_less(request.find_size(), max_message_objects);
          ++next)
       request.add_find(next->second);
-    auto found = rows_(request);
-    if (!found)
-      return found.error();
-    for (auto& x : found.value().objects())
+    auto found = COPPICE_TRY(rows_(request));
+    for (auto& x : found.objects())
       if (lost_.contains(x.number()))
         still_lost[x.number()] = x.id();
   }

@@ -51,11 +51,9 @@ fetch_from_peer(const file_access& how, uint64_t member,
       x.set_offset(offset + at);
       x.set_size(std::min(size - at, max_message_data));
     }
-  auto replies = ask_all(how, std::move(requests));
-  if (!replies)
-    return replies.error();
+  auto replies = COPPICE_TRY(ask_all(how, std::move(requests)));
   std::vector<std::string> out;
-  auto next = replies.value().begin();
+  auto next = replies.begin();
   for (auto& [chunk, offset, size] : ranges) {
     auto& data = out.emplace_back();
     for (uint32_t at = 0; at < size; at += max_message_data)

@@ -6,8 +6,10 @@
 #include "files/chunk_cache.hpp"
 #include "files/copies/work_disk.hpp"
 #include "files/object_reader.hpp"
+#include "files/placed_inputs.hpp"
 #include "files/transfer_retries.hpp"
 #include "files/tree_placer.hpp"
+#include "runtime/files/file_paths.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/stable_hash.hpp"
@@ -19,6 +21,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 #include <sstream>
 
 namespace coppice {
@@ -33,10 +36,6 @@ constexpr auto copies_file = ".readonly";
 /// File next to a copy that holds its `digest_stamps`, its size and its
 /// top-level paths.
 constexpr auto info_file = "facts";
-
-constexpr std::string_view changed_input_text
-  = "this or another task has changed a read-only input, or made a hard link "
-    "to it; a task that does so needs --input";
 
 /// Reads a file of null-terminated strings.
 std::vector<std::string> read_texts(const fs::path& file) {
@@ -107,28 +106,24 @@ result<> place_with_retries(file_access how, const manifest& xs,
 
 result<> make_copy(const file_access& how, const attempt_context& at,
                    const std::string& tree, const fs::path& copy) {
-  auto read = read_manifests(how, {tree});
-  if (!read)
-    return read.error();
-  auto& xs = read.value().front();
+  auto read = COPPICE_TRY(read_manifests(how, {tree}));
+  auto& xs = read.front();
   // The node owns the copy, and `worker.user` must be able to read it.
   for (auto& x : xs)
     x.set_mode((x.mode() & 0100) != 0 ? 0555 : 0444);
-  auto to = target_folder::open(copy, {});
+  auto to = COPPICE_TRY(target_folder::open(copy, {}));
   // Keep other users out of the copy.
   if (auto above = copy.parent_path();
-      to && at.owner
+      at.owner
       && (::chmod(above.c_str(), 0500) != 0
           || ::chown(above.c_str(), at.owner->user, at.owner->group) != 0))
     return file_refusal(above, "cannot be given to the task", errno);
-  auto done = !to ? to.error() : at.disk ? at.disk->claim(at.folder, xs) : ok();
-  if (done)
-    done = place_with_retries(how, xs, to.value());
-  if (!done)
-    return done;
+  if (at.disk)
+    COPPICE_TRY(at.disk->claim(at.folder, xs));
+  COPPICE_TRY(place_with_retries(how, xs, to));
   if (at.disk)
     at.disk->settle(at.folder);
-  ::fchmod(to.value().top(), 0555);
+  ::fchmod(to.top(), 0555);
   std::error_code err;
   for (fs::recursive_directory_iterator i{copy, err}, end; !err && i != end;
        i.increment(err))
@@ -159,12 +154,10 @@ obtain_copy(const file_access& how, const attempt_context& at,
   };
   order.is_requested_since = [](int64_t) { return true; };
   for (auto tries = 0; tries < 2; ++tries) {
-    auto copy = how.readonly_inputs->obtain(order);
-    if (!copy)
-      return copy.error();
-    if (readonly_copy_info info{copy.value()}; info.is_unchanged)
-      return std::pair{copy.value(), std::move(info)};
-    how.readonly_inputs->discard(copy.value());
+    auto copy = COPPICE_TRY(how.readonly_inputs->obtain(order));
+    if (readonly_copy_info info{copy}; info.is_unchanged)
+      return std::pair{copy, std::move(info)};
+    how.readonly_inputs->discard(copy);
   }
   return error{ec::overloaded, "another task keeps changing a read-only input"};
 }
@@ -178,6 +171,11 @@ bool is_placed(const proto::FileEntry& x, const fs::path& path) {
   return x.kind() != proto::FileEntry::FILE
          || (std::cmp_equal(info.st_size, x.size())
              && stamp_of(info).written_ns == x.written_ns());
+}
+
+/// The command can change the list of its copies.
+bool is_copy_of_worker(const attempt_context& at, const fs::path& copy) {
+  return copy.parent_path().parent_path().parent_path() == at.readonly_home;
 }
 
 /// Adds the links to read-only inputs to *xs*, and removes the entries that
@@ -226,10 +224,7 @@ result<> link_readonly_inputs(const file_access& how, const attempt_context& at,
   for (auto& x : files.inputs()) {
     if (!x.is_readonly())
       continue;
-    auto found = obtain_copy(how, at, x.tree());
-    if (!found)
-      return found.error();
-    auto& [copy, info] = found.value();
+    auto [copy, info] = COPPICE_TRY(obtain_copy(how, at, x.tree()));
     for (auto& path : info.outermost)
       copies[path] = copy;
     list.append(copy.native()) += '\0';
@@ -238,9 +233,9 @@ result<> link_readonly_inputs(const file_access& how, const attempt_context& at,
   auto file = at.folder / copies_file;
   unique_fd out{
     ::open(file.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600)};
-  auto done = out ? write_all(out.get(), 0, list, file)
-                  : file_refusal(file, "cannot be created", errno);
-  return done ? add_links(copies, inputs) : done;
+  COPPICE_TRY(out ? write_all(out.get(), 0, list, file)
+                  : file_refusal(file, "cannot be created", errno));
+  return add_links(copies, inputs);
 }
 
 std::vector<fs::path> readonly_copies_of(const fs::path& folder) {
@@ -252,16 +247,14 @@ result<> check_readonly_inputs(const attempt_context& at) {
   if (at.readonly_home.empty())
     return ok();
   auto is_unchanged = [&](const fs::path& copy) {
-    return copy.parent_path().parent_path().parent_path() == at.readonly_home
-           && readonly_copy_info{copy}.is_unchanged;
+    return is_copy_of_worker(at, copy) && readonly_copy_info{copy}.is_unchanged;
   };
   if (std::ranges::all_of(readonly_copies_of(at.folder), is_unchanged))
     return ok();
-  return error{ec::invalid_argument, std::string{changed_input_text}};
-}
-
-bool is_changed_input(const error& x) {
-  return x.message == changed_input_text;
+  return error{
+    ec::invalid_argument,
+    "this or another task has changed a read-only input, or made a hard link "
+    "to it; a task that does so needs --input"};
 }
 
 bool is_readonly_link(const attempt_context& at, const fs::path& path) {
@@ -275,6 +268,29 @@ bool is_readonly_link(const attempt_context& at, const fs::path& path) {
   auto name
     = own.lexically_relative(weakly_canonical(at.working_folder, ignored));
   return target.native().ends_with("/env/" + name.native());
+}
+
+std::vector<std::string> drop_readonly_links(const attempt_context& at,
+                                             std::vector<scanned_file>& xs) {
+  if (at.readonly_home.empty())
+    return {};
+  std::set<std::string> removed;
+  for (auto& copy : readonly_copies_of(at.folder))
+    if (auto texts = read_texts(copy.parent_path() / info_file);
+        texts.size() > 2 && is_copy_of_worker(at, copy))
+      removed.insert(texts.begin() + 2, texts.end());
+  std::erase_if(xs, [&](auto& x) {
+    auto path = path_in_work(x.entry.path());
+    return x.entry.target().starts_with(at.readonly_home.native() + '/')
+           && x.entry.target().ends_with("/env/" + path)
+           && removed.erase(path) > 0;
+  });
+  return {removed.begin(), removed.end()};
+}
+
+void remove_readonly_link(const attempt_context& at, const std::string& path) {
+  if (is_inner_path(path) && is_readonly_link(at, at.working_folder / path))
+    ::unlink((at.working_folder / path).c_str());
 }
 
 } // namespace coppice

@@ -27,11 +27,16 @@ readonly_copies_of(const std::filesystem::path& folder);
 /// Checks that the read-only inputs of an attempt are unmodified.
 result<> check_readonly_inputs(const attempt_context& at);
 
-/// Returns whether *x* is the error of `check_readonly_inputs`.
-bool is_changed_input(const error& x);
-
 /// Returns whether *path* is one of the links that `link_readonly_inputs` adds.
 bool is_readonly_link(const attempt_context& at,
                       const std::filesystem::path& path);
+
+/// Removes those links from a list of the working folder.
+/// @returns The paths of the links that the command has removed or replaced.
+std::vector<std::string> drop_readonly_links(const attempt_context& at,
+                                             std::vector<scanned_file>& xs);
+
+/// Removes the link at *path* in the working folder, if it is one of them.
+void remove_readonly_link(const attempt_context& at, const std::string& path);
 
 } // namespace coppice

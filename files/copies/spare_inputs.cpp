@@ -75,6 +75,12 @@ void spare_inputs::expect(const std::filesystem::path& path) {
     i->second.idle_since = clock::now();
 }
 
+bool spare_inputs::is_expected(const std::filesystem::path& path) {
+  const std::lock_guard guard{lock_};
+  auto i = lent_.find(path.native());
+  return i != lent_.end() && i->second.idle_since;
+}
+
 void spare_inputs::take_back(const std::filesystem::path& path, bool is_free) {
   std::lock_guard guard{lock_};
   auto found = lent_.extract(path.native());

@@ -49,6 +49,9 @@ public:
   /// have ended, so that the folder will soon be returned.
   void expect(const std::filesystem::path& path);
 
+  /// Returns whether `expect` was called for a folder that is still lent.
+  bool is_expected(const std::filesystem::path& path);
+
   /// Moves a folder into the pool of spares, if `expect` was called for it.
   /// @param is_free If false, the folder is forgotten and not reused.
   void take_back(const std::filesystem::path& path, bool is_free);

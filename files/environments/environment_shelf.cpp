@@ -95,8 +95,7 @@ result<fs::path> link_environment_user(const fs::path& home,
 } // namespace
 
 result<fs::path> environment_shelf::obtain(const order& x) {
-  if (auto made = make_folders(x.user); !made)
-    return made.error();
+  COPPICE_TRY(make_folders(x.user));
   auto home = dir_ / x.hash;
   std::unique_lock guard{lock_};
   while (busy_.contains(x.hash)) {

@@ -218,8 +218,7 @@ result<registry_response> query_registry(registry_method method,
   if (!curl)
     return error{ec::invalid_argument, curl.error().message};
   auto key = registry_delays::key(x, login, method);
-  if (auto okay = registry_delays::all().check(key); !okay)
-    return okay.error();
+  COPPICE_TRY(registry_delays::all().check(key));
   auto response = request_manifest(*curl.value(), method, x, "https://", login);
   if (response.code == CURLE_SSL_CONNECT_ERROR && x.is_local())
     response = request_manifest(*curl.value(), method, x, "http://", login);
@@ -280,10 +279,9 @@ result<std::string> find_digest(const image_name& x, const std::string& login) {
 result<> check_before_pull(const image_name& x, const std::string& login) {
   for (auto& key :
        {registry_delays::key(x, login, registry_method::get), download_key(x)})
-    if (auto okay = registry_delays::all().check(key); !okay)
-      return okay;
-  auto digest = find_digest(x, login);
-  return digest ? result<>{ok()} : digest.error();
+    COPPICE_TRY(registry_delays::all().check(key));
+  COPPICE_TRY(find_digest(x, login));
+  return ok();
 }
 
 bool is_pull_interrupted(const image_name& x, const std::string& login,

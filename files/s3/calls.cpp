@@ -8,6 +8,7 @@
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/sha256.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -151,7 +152,8 @@ public:
           + (uses_former_address_
                ? "; that is the bucket's former address, and the object is "
                  "missing at the current address, so copy the bucket there"
-               : "")};
+               : ""),
+        error_cause::bucket};
     auto pause = first_call_backoff * (1 << (tries_ - 1));
     due_ = call_clock::now() + pause * (50 + std::random_device{}() % 51) / 100;
     return false;
@@ -256,10 +258,8 @@ result<> drive(const curl_library& curl, CURLM* multi,
   while (auto* finished = curl.multi_info_read(multi, &n)) {
     auto i = std::ranges::find_if(
       xs, [&](auto& x) { return x.is(finished->easy_handle); });
-    auto done = i->finish(finished->data.result);
-    if (!done)
-      return done.error();
-    if (done.value())
+    auto done = COPPICE_TRY(i->finish(finished->data.result));
+    if (done)
       xs.erase(i);
   }
   if (xs.size() == before)
@@ -272,12 +272,17 @@ result<> drive(const curl_library& curl, CURLM* multi,
 result<access_keys> read_keys(const std::filesystem::path& file,
                               std::string_view bucket) {
   if (file.empty())
-    return error{ec::unreachable, "files.keys is not set, and the bucket "
-                                    + std::string{bucket} + " has the files"};
+    return error{ec::unreachable,
+                 "files.keys is not set, and the bucket " + std::string{bucket}
+                   + " has the files",
+                 error_cause::bucket};
   auto text = read_file(file);
+  if (text)
+    text = read_user_text(std::move(text.value()), file.string());
   auto keys = text ? parse_keys(text.value(), bucket) : text.error();
   if (!keys)
-    return error{ec::unreachable, "files.keys: " + keys.error().message};
+    return error{ec::unreachable, "files.keys: " + keys.error().message,
+                 error_cause::bucket};
   if (auto& bundle = keys.value().ca_bundle; !bundle.empty())
     bundle = file.parent_path() / bundle;
   return keys;
@@ -290,28 +295,23 @@ result<> run_calls(std::vector<call>& xs,
   if (auto done = run_folder_calls(xs, is_cancelled);
       !done || std::ranges::none_of(xs, is_in_s3))
     return done;
-  auto curl = load_curl();
-  if (!curl)
-    return curl.error();
+  auto curl = COPPICE_TRY(load_curl());
   std::map<std::string, access_keys> keys;
   for (auto& x : xs)
     if (auto& name = x.bucket.name(); is_in_s3(x) && !keys.contains(name)) {
-      auto found = read_keys(keys_file, name);
-      if (!found)
-        return found.error();
-      keys[name] = std::move(found.value());
+      auto found = COPPICE_TRY(read_keys(keys_file, name));
+      keys[name] = std::move(found);
     }
-  multi_handle multi{*curl.value()};
+  multi_handle multi{*curl};
   std::list<exchange> open;
   for (auto next = xs.begin(); next != xs.end() || !open.empty();) {
     if (is_cancelled())
       return error{ec::deadline_exceeded, "the transfer was stopped"};
     for (; next != xs.end() && open.size() < parallel_calls; ++next)
       if (is_in_s3(*next))
-        open.emplace_back(*curl.value(), multi.get(), *next,
+        open.emplace_back(*curl, multi.get(), *next,
                           keys.at(next->bucket.name()));
-    if (auto okay = drive(*curl.value(), multi.get(), open); !okay)
-      return okay;
+    COPPICE_TRY(drive(*curl, multi.get(), open));
   }
   return ok();
 }
@@ -328,7 +328,8 @@ result<key_page> list_keys(const proto::Bucket& bucket,
   auto page = okay ? parse_key_page(list[0].answer) : okay.error();
   if (page && !token.empty() && page.value().next == token)
     return error{ec::unreachable,
-                 "S3 returned the same page of a listing twice"};
+                 "S3 returned the same page of a listing twice",
+                 error_cause::bucket};
   return page;
 }
 

@@ -61,8 +61,7 @@ result<> create_store(const proto::Bucket& x);
 
 /// Returns whether an error came from a bucket rather than from the cluster.
 inline bool is_bucket_error(const error& x) {
-  return x.message.starts_with("S3 ") || x.message.starts_with("files.keys")
-         || x.message.starts_with("files.store: ");
+  return x.cause == error_cause::bucket;
 }
 
 } // namespace coppice::s3

@@ -48,9 +48,11 @@ std::optional<curl_library> open_curl() {
 result<const curl_library*> load_curl() {
   static const auto loaded = open_curl();
   if (!loaded)
-    return error{ec::system_failure, "S3 and registries need libcurl.so.4, "
-                                     "which cannot be loaded; install the "
-                                     "package libcurl4"};
+    return error{ec::system_failure,
+                 "S3 and registries need libcurl.so.4, "
+                 "which cannot be loaded; install the "
+                 "package libcurl4",
+                 error_cause::bucket};
   return &*loaded;
 }
 

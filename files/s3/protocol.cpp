@@ -7,11 +7,10 @@
 #include "runtime/files/file_paths.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/strings.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
-#include <boost/algorithm/string/case_conv.hpp>
-#include <boost/algorithm/string/trim.hpp>
 #include <boost/property_tree/ptree.hpp>
 #include <boost/property_tree/xml_parser.hpp>
 
@@ -47,26 +46,12 @@ xml_tree parse_xml(const std::string& text) {
   return out;
 }
 
-/// Encodes a value of a query as the signature needs it.
-std::string query_value(std::string_view text) {
-  constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  for (auto c : text) {
-    auto byte = static_cast<unsigned char>(c);
-    if (is_name({&c, 1}, 1, "._-~"))
-      out += c;
-    else
-      out += {'%', digits[byte / 16], digits[byte % 16]};
-  }
-  return out;
-}
-
-std::string trim_and_unquote(std::string text) {
-  boost::algorithm::trim(text);
+std::string trim_and_unquote(std::string_view text) {
+  text = trim(text, ascii_white_space);
   if (text.size() > 1 && text.front() == text.back()
       && (text.front() == '"' || text.front() == '\''))
-    return text.substr(1, text.size() - 2);
-  return text;
+    text = text.substr(1, text.size() - 2);
+  return std::string{text};
 }
 
 } // namespace
@@ -74,14 +59,13 @@ std::string trim_and_unquote(std::string text) {
 result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
   std::map<std::string, access_keys, std::less<>> sections;
   std::string section = "default";
-  std::istringstream lines{decode_lines(text)};
+  std::istringstream lines{convert_old_line_ends(text)};
   for (std::string line; std::getline(lines, line);) {
-    boost::algorithm::trim(line);
+    line = trim(line, ascii_white_space);
     if (line.starts_with('[') && line.ends_with(']'))
       section = trim_and_unquote(line.substr(1, line.size() - 2));
     auto equals = std::min(line.find('='), line.size());
-    auto key = boost::algorithm::to_lower_copy(
-      trim_and_unquote(line.substr(0, equals)));
+    auto key = to_lower(trim_and_unquote(line.substr(0, equals)));
     auto value
       = trim_and_unquote(line.substr(std::min(equals + 1, line.size())));
     if (key == "aws_access_key_id")
@@ -167,8 +151,8 @@ std::string list_query(const proto::Bucket& x, std::string_view token,
                        std::string_view within) {
   // In this order: older versions of libcurl sign the query as it is.
   return (token.empty() ? "?"
-                        : "?continuation-token=" + query_value(token) + '&')
-         + "list-type=2&prefix=" + query_value(folder_of(x).append(within));
+                        : "?continuation-token=" + percent_encode(token) + '&')
+         + "list-type=2&prefix=" + percent_encode(folder_of(x).append(within));
 }
 
 result<key_page> parse_key_page(const std::string& xml) {
@@ -179,7 +163,8 @@ result<key_page> parse_key_page(const std::string& xml) {
   if (is_cut)
     out.next = list->get("NextContinuationToken", "");
   if (!list || (is_cut && out.next.empty()))
-    return error{ec::unreachable, "S3 sent a list that cannot be read"};
+    return error{ec::unreachable, "S3 sent a list that cannot be read",
+                 error_cause::bucket};
   for (auto& [tag, x] : *list)
     if (tag == "Contents")
       out.keys.push_back(x.get("Key", ""));

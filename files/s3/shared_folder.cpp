@@ -7,6 +7,7 @@
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -32,7 +33,8 @@ constexpr unsigned long last_subfolder = 0xff;
 result<> as_store_error(const result<>& x) {
   if (x)
     return x;
-  return error{ec::unreachable, "files.store: " + x.error().message};
+  return error{ec::unreachable, "files.store: " + x.error().message,
+               error_cause::bucket};
 }
 
 fs::path cluster_folder_of(const proto::Bucket& x) {
@@ -87,13 +89,12 @@ result<> put_key(const call& x, const fs::path& path) {
       std::ignore
         = ::lchown(entry.c_str(), writer->ids.uid(), writer->ids.gid());
   const acting_as rights{writer};
-  if (auto made = make_durable_folder(path.parent_path()); !made)
-    return made;
+  COPPICE_TRY(make_durable_folder(path.parent_path()));
   unique_fd file{::open(path.c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600)};
   if (!file)
     return file_refusal(path, "cannot be created", errno);
-  auto done = write_all(file.get(), 0, x.data, path);
-  return done ? sync_file(file.get(), path) : done;
+  COPPICE_TRY(write_all(file.get(), 0, x.data, path));
+  return sync_file(file.get(), path);
 }
 
 result<> read_file_for_call(call& x, const fs::path& path) {
@@ -108,13 +109,10 @@ result<> read_file_for_call(call& x, const fs::path& path) {
   auto end = std::min<uint64_t>(static_cast<uint64_t>(info.st_size),
                                 large_chunk_bytes + 1);
   if (auto dash = x.range.find('-'); dash != x.range.npos) {
-    first = std::stoull(x.range);
-    end = std::stoull(x.range.substr(dash + 1)) + 1;
+    first = leading_number<uint64_t>(x.range).value();
+    end = leading_number<uint64_t>(x.range.substr(dash + 1)).value() + 1;
   }
-  auto data = read_part(file.get(), first, end - first, path);
-  if (!data)
-    return data.error();
-  x.answer = std::move(data.value());
+  x.answer = COPPICE_TRY(read_part(file.get(), first, end - first, path));
   return ok();
 }
 
@@ -122,8 +120,7 @@ result<> run_folder_call(call& x, std::set<fs::path>& written) {
   auto path = path_of_key(x);
   if (x.what == call::verb::get)
     return read_file_for_call(x, path);
-  if (auto okay = check_home(x.bucket); !okay)
-    return okay;
+  COPPICE_TRY(check_home(x.bucket));
   if (x.what == call::verb::put) {
     written.insert(path.parent_path());
     return put_key(x, path);
@@ -165,7 +162,8 @@ result<key_page> list_folder_keys(const proto::Bucket& bucket,
   if (auto okay = check_home(bucket); !okay)
     return as_store_error(okay).error();
   key_page out;
-  auto number = token.empty() ? 0 : std::stoul(token);
+  auto number
+    = token.empty() ? 0 : leading_number<unsigned long>(token).value();
   do {
     std::array<char, 20> name{};
     std::snprintf(name.data(), name.size(), "%02lx", number++);

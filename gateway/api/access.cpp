@@ -8,6 +8,7 @@
 #include "runtime/access/token_rules.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/task_token.hpp"
 
 #include <algorithm>
@@ -34,11 +35,8 @@ bool is_own_name(std::string_view host) {
 
 bool begins_with_bearer(std::string_view x) {
   constexpr std::string_view scheme = "bearer ";
-  auto same = [](char a, char b) {
-    return a == b || (b >= 'A' && b <= 'Z' && b - 'A' + 'a' == a);
-  };
   return x.size() > scheme.size()
-         && std::equal(scheme.begin(), scheme.end(), x.begin(), same);
+         && equals_ignoring_case(x.substr(0, scheme.size()), scheme);
 }
 
 /// Returns the token in a header Authorization; empty if there is none.
@@ -52,14 +50,14 @@ std::string_view bearer_in(std::string_view value) {
 }
 
 std::string_view bearer_of(const http::request& x) {
-  return bearer_in(http::find_header(x.headers, "authorization"));
+  return bearer_token(x.headers);
 }
 
 /// Returns whether a request is judged by its token.
 bool goes_by_token(const http::request& x, const token_book* known) {
   auto token = bearer_of(x);
   return known
-         && (known->is_required()
+         && (known->is_required() || token.starts_with(token_prefix)
              || (!token.empty() && !known->name_of(token).empty()));
 }
 
@@ -90,9 +88,7 @@ check_token(const http::request& x, const token_book& known, int64_t now_ms,
       {});
   auto role = known.find(token, now_ms);
   if (!role)
-    return challenge(401, "unauthorized",
-                     "the token is unknown, has expired or was revoked",
-                     ", error=\"invalid_token\"");
+    return refuse_token();
   if (*role == proto::MEMBER ? admits_members
                              : *role >= least && *role <= proto::ADMIN)
     return std::nullopt;
@@ -146,18 +142,18 @@ admit_with(page_rule pages, const http::request& x, const token_book* known,
                                            : std::nullopt;
   if (wants_token)
     return check_token(x, *known, now_ms, least, admits_members);
+  if (x.from_stranger)
+    return challenge(401, "unauthorized",
+                     "without a token, this gateway serves only root and the "
+                     "node's user, and no proxy; an admin creates a token with "
+                     "'coppice token create NAME --role operator'",
+                     {});
   if (x.from_loopback)
     if (auto refused = pages(x))
       return refused;
   // Unknown tokens are not the same as none.
   if (!known)
     return http::problem(503, "not_ready", tokens_unknown);
-  // A token of this cluster is expected to count, but it was revoked.
-  if (bearer_of(x).starts_with(token_prefix))
-    return challenge(
-      401, "unauthorized",
-      "the token was revoked; the cluster has no tokens at the moment",
-      ", error=\"invalid_token\"");
   if (x.from_loopback)
     return std::nullopt;
   return http::problem(403, "forbidden",
@@ -166,6 +162,15 @@ admit_with(page_rule pages, const http::request& x, const token_book* known,
 }
 
 } // namespace
+
+std::string_view bearer_token(const http::header_list& headers) {
+  return bearer_in(http::find_header(headers, "authorization"));
+}
+
+http::response refuse_token() {
+  return challenge(401, "unauthorized", token_is_invalid,
+                   ", error=\"invalid_token\"");
+}
 
 token_book::token_book(const proto::TokensReply& x, bool is_open)
   : rows_(x.tokens().begin(), x.tokens().end()),
@@ -184,19 +189,26 @@ std::optional<proto::TokenRole> token_book::find(std::string_view token,
   auto hash = hash_token(token);
   std::optional<proto::TokenRole> found;
   for (auto& x : rows_)
-    if (is_same_hash(x.hash(), hash)
+    if (is_same_hash(x.hash(), hash) && !x.is_link()
         && (x.expires_ms() == 0 || now_ms < x.expires_ms()))
       found = x.role();
   return found;
+}
+
+bool token_book::is_link(std::string_view token) const {
+  return std::ranges::any_of(rows_, [hash = hash_token(token)](auto& x) {
+    return x.is_link() && is_same_hash(x.hash(), hash);
+  });
 }
 
 std::string token_book::name_of(std::string_view token) const {
   auto hash = hash_token(token);
   for (auto& x : rows_)
     if (is_same_hash(x.hash(), hash))
-      return x.name().empty()     ? x.by() // See `task_token_row`.
-             : x.holder().empty() ? "token " + x.name()
-                                  : "client " + x.holder();
+      return x.name().empty()      ? x.by() // See `task_token_row`.
+             : x.holder().empty()  ? "token " + x.name()
+             : !x.parent().empty() ? "token " + x.holder()
+                                   : "client " + x.holder();
   return {};
 }
 
@@ -222,6 +234,16 @@ proto::TokenRow task_token_row(std::string_view token,
   out.set_holder("task " + task_in_token(token));
   out.set_by(x.owner().empty() ? out.holder() : author_for(x.owner()));
   return out;
+}
+
+bool is_stranger(const http::request& x, const token_book* known,
+                 http::exchange& connection) {
+  auto is_from_proxy = [](auto& y) {
+    return y.first == "forwarded" || y.first == "x-forwarded-for";
+  };
+  return known && x.from_loopback && !goes_by_token(x, known)
+         && (std::ranges::any_of(x.headers, is_from_proxy)
+             || !connection.is_from_owner());
 }
 
 std::string author_of(const http::request& x, const token_book* known) {

@@ -31,10 +31,13 @@ public:
   /// but expired tokens do: access must not open up because time passes.
   bool is_required() const noexcept;
 
-  /// Returns what the bearer of *token* may do; `nullopt` if it is unknown or
-  /// has expired. Takes the same time for any token.
+  /// Returns what the bearer of *token* may do; `nullopt` if it is unknown, has
+  /// expired, or is a link. Takes the same time for any token.
   std::optional<proto::TokenRole> find(std::string_view token,
                                        int64_t now_ms) const;
+
+  /// Returns whether *token* is a link of `coppice login`.
+  bool is_link(std::string_view token) const;
 
   /// Returns the bearer of *token* for `Request.by`; empty if it is not known.
   std::string name_of(std::string_view token) const;
@@ -44,11 +47,17 @@ private:
   bool is_open_ = true;
 };
 
+/// Returns the token in the header Authorization; empty if there is none.
+std::string_view bearer_token(const http::header_list& headers);
+
+/// Returns the answer to a token that is not valid.
+http::response refuse_token();
+
 /// Decides whether a request is served, whatever it asks for.
 ///
 /// Once the cluster has tokens, each request needs one, wherever it comes from.
-/// Without any, this machine may do everything, except for pages in a browser,
-/// and other machines may do nothing, unless they have signed in.
+/// Without any, this machine may do everything, except for strangers and pages
+/// in a browser. All others may do nothing, unless they have signed in.
 /// @param known The tokens; null if they are not known yet, and then nobody is
 ///              served.
 /// @param now_ms Unix time in milliseconds.
@@ -87,6 +96,11 @@ std::string task_token_of(const http::request& x);
 proto::TokenRow task_token_row(std::string_view token,
                                const proto::CheckTokenReply& x, int64_t now_ms);
 
+/// Returns whether a request from this machine relies on needing no token, but
+/// comes through a proxy, or from neither root nor the node's user.
+bool is_stranger(const http::request& x, const token_book* known,
+                 http::exchange& connection);
+
 /// Returns who asks, for the list of events: the bearer of the token, or the
 /// address, after the login in the header Coppice-User if there is one.
 std::string author_of(const http::request& x, const token_book* known);
@@ -96,8 +110,8 @@ std::string author_of(const http::request& x, const token_book* known);
 proto::TokenRole role_of(const http::request& x, const token_book* known,
                          int64_t now_ms);
 
-// As long as nobody needs a token, whoever can reach the port may do anything,
-// and so can a browser on this machine. No page knows a token.
+// As long as the node's user needs no token, neither does that user's browser.
+// No page knows a token.
 
 /// Refuses a request to a foreign name that resolves to this machine: the page
 /// that it came from believes to speak to its own server.

@@ -5,9 +5,9 @@
 #include "gateway/http/problem.hpp"
 #include "gateway/http/router.hpp"
 #include "runtime/task/task_id.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/task_token.hpp"
-
-#include <boost/algorithm/string/predicate.hpp>
+#include "runtime/text/user_text.hpp"
 
 #include <algorithm>
 #include <array>
@@ -55,9 +55,7 @@ http::response refuse_miss(const http::route_miss& x) {
     return http::problem(
       404, "not_found",
       "there is nothing at this path; GET /v1/openapi.json lists all paths");
-  std::string methods;
-  for (auto method : x.allowed)
-    methods.append(methods.empty() ? "" : ", ").append(method);
+  auto methods = join(x.allowed, ", ");
   auto result = http::problem(405, "method_not_allowed",
                               "this path only supports " + methods);
   result.headers.emplace_back("Allow", methods);
@@ -65,9 +63,7 @@ http::response refuse_miss(const http::route_miss& x) {
 }
 
 std::string known_parameters(const route& x) {
-  std::string names;
-  for (auto& y : x.parameters)
-    names.append(names.empty() ? "" : ", ").append(y.name);
+  auto names = join(x.parameters, ", ", [](auto& y) { return y.name; });
   return names.empty() ? "this path takes no parameters" : "use " + names;
 }
 
@@ -94,7 +90,7 @@ bool is_json(std::string_view type) {
   type = type.substr(0, type.find(';'));
   while (!type.empty() && type.back() == ' ')
     type.remove_suffix(1);
-  return boost::algorithm::iequals(type, "application/json");
+  return equals_ignoring_case(type, "application/json");
 }
 
 std::optional<http::response> check_body(const route& what,
@@ -150,25 +146,31 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
     why.operation = what.operation;
     return why;
   };
-  if (auto refused = admit(x, known, now_ms, what.least, admits_members(what)))
+  auto least
+    = what.takes_links && known && known->is_link(bearer_token(x.headers))
+        ? proto::TOKEN_ROLE_UNKNOWN
+        : what.least;
+  if (auto refused = admit(x, known, now_ms, least, admits_members(what)))
     return refuse(std::move(*refused));
   if (auto bad = check_query(what, target.value().query))
     return refuse(http::problem(*bad));
   if (auto bad = check_body(what, x))
     return refuse(std::move(*bad));
+  auto body = read_user_text(std::move(x.body), "the body");
+  if (!body)
+    return refuse(http::problem(body.error()));
   // Probes are answered before the tokens are known.
   auto by = author_of(x, known);
-  auto role = what.least == proto::TOKEN_ROLE_UNKNOWN
-                ? proto::TOKEN_ROLE_UNKNOWN
-                : role_of(x, known, now_ms);
+  auto role = least == proto::TOKEN_ROLE_UNKNOWN ? proto::TOKEN_ROLE_UNKNOWN
+                                                 : role_of(x, known, now_ms);
   if (role == proto::TOKEN_ROLE_UNKNOWN)
     by.clear();
   auto token = task_token_of(x);
   auto is_task = !token.empty() && known && !known->name_of(token).empty();
   routed_call result{&what,
                      {std::move(match.values), std::move(target.value().query),
-                      std::move(x.headers), std::move(x.body), std::move(by),
-                      role, x.is_http_1_0,
+                      std::move(x.headers), std::move(body.value()),
+                      std::move(by), role, x.is_http_1_0,
                       is_task ? task_in_token(token) : ""}};
   if (!known && is_probe(what)) {
     proto::Reply reply;

@@ -4,9 +4,8 @@
 // The routes for stored files: outputs, inputs and checkpoints.
 
 #include "files/attempt_files.hpp"
+#include "gateway/api/conversation_stream.hpp"
 #include "gateway/api/handlers.hpp"
-#include "gateway/api/stream.hpp"
-#include "gateway/http/problem.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
@@ -14,7 +13,6 @@
 #include "runtime/text/spelling.hpp"
 
 #include <chrono>
-#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -41,321 +39,241 @@ struct file_source {
   std::string version{};
 };
 
-/// Finds the tree of a source, and reads its objects one at a time. Each object
-/// is verified before any of it is sent to the client.
-class outputs_stream : public stream {
-public:
-  explicit outputs_stream(file_source source) : source_(std::move(source)) {
-    if (is_object_id(source_.version, object_kind::tree))
-      id_ = source_.version;
-  }
-
-  proto::Request next() final {
-    proto::Request out;
-    if (id_.empty() && source_.checkpoint_of) {
-      out.mutable_checkpoint()->set_id(source_.task);
-      out.mutable_checkpoint()->set_attempt(*source_.checkpoint_of);
-      out.mutable_checkpoint()->set_chunk(small_chunks_);
-      return out;
-    }
-    if (id_.empty()) {
-      out.mutable_outputs()->set_id(source_.task);
-      out.mutable_outputs()->set_after(first_part());
-      return out;
-    }
-    auto& range = *out.mutable_read_files()->add_ranges();
-    range.set_id(id_);
-    range.set_offset(static_cast<uint32_t>(data_.size()));
-    return out;
-  }
-
-  step on_reply(const proto::Reply& x) final {
-    if (x.has_error())
-      return on_refusal(
-        {static_cast<ec>(x.error().code()), x.error().message()});
-    failures_ = 0;
-    if (x.has_checkpoint())
-      return on_checkpoint(x.checkpoint());
-    if (x.has_outputs())
-      warning_ = x.outputs().warning();
-    if (x.outputs().is_removed())
-      warning_.append(warning_.empty() ? "" : "; ")
-        .append(removed_outputs_text);
-    if (id_.empty())
-      return x.outputs().has_tree() ? read(x.outputs().tree().id())
-                                    : on_no_tree(x.outputs());
-    if (x.read_files().objects_size() != 1)
-      return fail(object_is_damaged(id_));
-    auto& part = x.read_files().objects(0);
-    data_ += part.data();
-    if (data_.size() < part.size() && !part.data().empty())
-      return {};
-    if (!is_intact(id_, data_))
-      return fail(object_is_damaged(id_));
-    return on_object(std::exchange(data_, {}));
-  }
-
-protected:
-  virtual uint32_t first_part() const = 0;
-
-  virtual step on_no_tree(const proto::OutputsReply& x) = 0;
-
-  virtual step on_tree() = 0;
-
-  /// Gets a checkpoint that is stored in the shard's tables, not as a tree.
-  virtual step on_small_checkpoint(std::string data) = 0;
-
-  virtual step on_page(proto::FilePage& x) = 0;
-
-  virtual step on_chunk(std::string) {
-    return fail(object_is_damaged(id_));
-  }
-
-  step read(const std::string& id) {
-    id_ = id;
-    return {};
-  }
-
-  step fail(const error& why) const {
-    if (has_begun_)
-      return {std::nullopt, {}, true, {}, true};
-    return {http::problem(why), {}, true};
-  }
+/// What a source has: a tree, a small checkpoint, or neither.
+struct found_files {
+  file_source source;
+  /// See `FileList`.
+  std::string warning{};
+  std::optional<proto::FileTree> tree{};
+  /// A checkpoint that is stored in the shard's tables, not as a tree.
+  std::optional<std::string> small_checkpoint{};
+  proto::OutputsReply outputs{};
 
   /// Returns the path under which users know an entry of the tree.
   std::string shown_path(const std::string& x) const {
-    return source_.checkpoint_of ? path_in_checkpoint(x) : x;
+    return source.checkpoint_of ? path_in_checkpoint(x) : x;
   }
+};
 
-  file_source source_;
-  proto::FileTree tree_;
+/// Reads an object and verifies it.
+/// @param begun The step of a download that has begun, and therefore retries.
+conversation<result<std::string>> read_object(std::string id,
+                                              stream::step* begun = nullptr) {
+  proto::Request request;
+  auto& range = *request.mutable_read_files()->add_ranges();
+  range.set_id(id);
+  std::string data;
+  for (auto failures = 0;;) {
+    range.set_offset(static_cast<uint32_t>(data.size()));
+    auto& reply = co_await request;
+    if (reply.has_error()) {
+      auto why = to_error(reply.error());
+      if (!begun || why.code == ec::not_found
+          || ++failures == max_download_failures)
+        co_return why;
+      begun->pause = download_retry_delay;
+      continue;
+    }
+    failures = 0;
+    if (reply.read_files().objects_size() != 1)
+      co_return object_is_damaged(id);
+    auto& part = reply.read_files().objects(0);
+    data += part.data();
+    if (data.size() >= part.size() || part.data().empty())
+      break;
+  }
+  if (!is_intact(id, data))
+    co_return object_is_damaged(id);
+  co_return std::move(data);
+}
 
-  /// See `FileList`.
-  std::string warning_;
+template <class Message>
+conversation<result<Message>> read_stored_message(std::string id) {
+  Message out;
+  if (!out.ParseFromString(co_await co_await read_object(id)))
+    co_return object_is_damaged(id);
+  co_return out;
+}
 
-  /// Whether the response headers have been sent.
-  bool has_begun_ = false;
-
-private:
-  step on_checkpoint(const proto::CheckpointReply& x) {
-    auto& head = x.head();
+/// Returns the id of the checkpoint's tree, or puts a small one into *out*.
+conversation<result<std::string>> find_checkpoint(found_files& out) {
+  auto& source = out.source;
+  proto::Request request;
+  auto& wanted = *request.mutable_checkpoint();
+  wanted.set_id(source.task);
+  for (std::string data;;) {
+    wanted.set_attempt(source.checkpoint_of.value_or(0));
+    auto& reply = (co_await granted{request}).checkpoint();
+    auto& head = reply.head();
     auto version = head.tree().empty() ? std::to_string(head.attempt()) + '.'
                                            + std::to_string(head.version())
                                        : head.tree();
-    if (!source_.version.empty() && source_.version != version)
-      return fail(
-        {ec::conflict,
-         "the task has saved a newer checkpoint meanwhile; try again"});
-    if (x.is_old() && source_.checkpoint_of == 0u)
-      warning_ = "the task has started from scratch since attempt "
-                 + std::to_string(head.attempt()) + " saved this checkpoint";
-    source_.version = version;
-    source_.checkpoint_of = head.attempt();
+    if (!source.version.empty() && source.version != version)
+      co_return error{
+        ec::conflict,
+        "the task has saved a newer checkpoint meanwhile; try again"};
+    if (reply.is_old() && source.checkpoint_of == 0u)
+      out.warning = "the task has started from scratch since attempt "
+                    + std::to_string(head.attempt()) + " saved this checkpoint";
+    source.version = version;
+    source.checkpoint_of = head.attempt();
     if (!head.tree().empty())
-      return read(head.tree());
-    data_ += x.data();
-    return ++small_chunks_ < head.chunks()
-             ? step{}
-             : on_small_checkpoint(std::move(data_));
-  }
-
-  step on_object(std::string data) {
-    if (is_object_id(id_, object_kind::chunk))
-      return on_chunk(std::move(data));
-    proto::FilePage page;
-    auto is_tree = is_object_id(id_, object_kind::tree);
-    if (is_tree ? !tree_.ParseFromString(data) : !page.ParseFromString(data))
-      return fail(object_is_damaged(id_));
-    return is_tree ? on_tree() : on_page(page);
-  }
-
-  step on_refusal(const error& why) {
-    if (!has_begun_ || why.code == ec::not_found
-        || ++failures_ == max_download_failures)
-      return fail(why);
-    return {std::nullopt, {}, false, download_retry_delay};
-  }
-
-  uint32_t small_chunks_ = 0;
-
-  /// The object that is being read, and what has arrived of it.
-  std::string id_;
-  std::string data_;
-
-  int failures_ = 0;
-};
-
-class file_list_stream : public outputs_stream {
-public:
-  file_list_stream(file_source source, uint32_t after)
-    : outputs_stream(std::move(source)),
-      after_(after) {
-    // nop
-  }
-
-private:
-  uint32_t first_part() const override {
-    return after_;
-  }
-
-  step on_no_tree(const proto::OutputsReply& x) override {
-    auto out = empty_list();
-    *out.mutable_parts() = x.parts();
-    out.set_next(x.next());
-    return {json(out), {}, true};
-  }
-
-  step on_tree() override {
-    return after_ < pages() ? read(tree_.pages(static_cast<int>(after_)))
-                            : on_no_tree({});
-  }
-
-  step on_page(proto::FilePage& x) override {
-    auto out = empty_list();
-    for (auto& entry : *x.mutable_entries()) {
-      entry.set_path(shown_path(entry.path()));
-      if (!entry.path().empty())
-        *out.add_files() = describe_file(entry);
+      co_return head.tree();
+    data += reply.data();
+    wanted.set_chunk(wanted.chunk() + 1);
+    if (wanted.chunk() >= head.chunks()) {
+      out.small_checkpoint = std::move(data);
+      co_return "";
     }
-    out.set_next(after_ + 1 < pages() ? after_ + 1 : 0);
-    return {json(out), {}, true};
   }
+}
 
-  step on_small_checkpoint(std::string data) override {
-    auto out = empty_list();
-    *out.add_files() = describe_file(small_checkpoint_entry(data.size()));
-    return {json(out), {}, true};
+/// @param after The first of the parts to list, if the task has parts.
+conversation<result<found_files>> find_files(file_source source,
+                                             uint32_t after) {
+  found_files out{source};
+  std::string tree;
+  if (is_object_id(source.version, object_kind::tree)) {
+    tree = source.version;
+  } else if (source.checkpoint_of) {
+    tree = co_await co_await find_checkpoint(out);
+  } else {
+    proto::Request request;
+    request.mutable_outputs()->set_id(source.task);
+    request.mutable_outputs()->set_after(after);
+    request.mutable_outputs()->set_with_undeclared(true);
+    out.outputs = (co_await granted{request}).outputs();
+    auto& warning = out.warning = out.outputs.warning();
+    if (out.outputs.is_removed())
+      warning.append(warning.empty() ? "" : "; ").append(removed_outputs_text);
+    if (out.outputs.omits_undeclared())
+      warning.append(warning.empty() ? "" : "; ").append(undeclared_text);
+    tree = out.outputs.tree().id();
   }
+  if (!tree.empty())
+    out.tree = co_await co_await read_stored_message<proto::FileTree>(tree);
+  co_return out;
+}
 
-  proto::FileList empty_list() const {
-    proto::FileList out;
-    out.set_warning(warning_);
-    out.set_attempt(source_.checkpoint_of.value_or(0));
-    out.set_version(source_.version);
-    return out;
+answering send_file_list(stream::step& out, file_source source,
+                         uint32_t after) {
+  auto found = co_await co_await find_files(source, after);
+  proto::FileList list;
+  list.set_warning(found.warning);
+  list.set_attempt(found.source.checkpoint_of.value_or(0));
+  list.set_version(found.source.version);
+  if (found.small_checkpoint) {
+    *list.add_files()
+      = describe_file(small_checkpoint_entry(found.small_checkpoint->size()));
+  } else if (!found.tree) {
+    *list.mutable_parts() = found.outputs.parts();
+    *list.mutable_unstored() = found.outputs.unstored();
+    list.set_next(found.outputs.next());
+  } else if (std::cmp_less(after, found.tree->pages_size())) {
+    auto page = co_await co_await read_stored_message<proto::FilePage>(
+      found.tree->pages(static_cast<int>(after)));
+    for (auto& entry : *page.mutable_entries()) {
+      entry.set_path(found.shown_path(entry.path()));
+      if (!entry.path().empty())
+        *list.add_files() = describe_file(entry);
+    }
+    if (std::cmp_less(after + 1, found.tree->pages_size()))
+      list.set_next(after + 1);
   }
+  out.head = json(list);
+  co_return ok();
+}
 
-  uint32_t pages() const {
-    return static_cast<uint32_t>(tree_.pages_size());
+error why_no_tree(const proto::OutputsReply& x) {
+  if (x.is_removed() && x.parts().empty())
+    return {ec::not_found, removed_outputs_text};
+  if (x.omits_undeclared() && x.parts().empty())
+    return {ec::forbidden, undeclared_text};
+  if (!x.unstored().empty() && x.unstored(0).name().empty())
+    return {ec::not_found,
+            "the task's files were not stored; request them from /v1/folders"};
+  return {ec::not_found, x.parts().empty()
+                           ? "the task has no outputs, or has not succeeded"
+                           : "the outputs belong to the task's jobs or pieces; "
+                             "request the files of one of them"};
+}
+
+/// Returns the entry at *path* with all its chunks, if there is one.
+conversation<result<std::optional<proto::FileEntry>>>
+find_entry(found_files found, std::string path) {
+  std::optional<proto::FileEntry> file;
+  auto tree = std::move(found.tree).value_or(proto::FileTree{});
+  for (auto& id : tree.pages()) {
+    auto page = co_await co_await read_stored_message<proto::FilePage>(id);
+    for (auto& entry : *page.mutable_entries())
+      if (file && entry.path().empty())
+        file->mutable_chunks()->MergeFrom(entry.chunks());
+      else if (file || (entry.path() > path && !found.source.checkpoint_of))
+        co_return file;
+      else if (found.shown_path(entry.path()) == path)
+        file = std::move(entry);
   }
+  co_return file;
+}
 
-  uint32_t after_;
-};
-
-class file_stream : public outputs_stream {
-public:
-  file_stream(file_source source, std::string path)
-    : outputs_stream(std::move(source)),
-      path_(std::move(path)) {
-    // nop
+/// Verifies each chunk before any of it is sent.
+answering send_file(stream::step& out, file_source source, std::string path) {
+  auto found = co_await co_await find_files(source, 0);
+  if (!found.tree && !found.small_checkpoint)
+    co_return why_no_tree(found.outputs);
+  auto head = download_head(path);
+  if (!found.warning.empty())
+    head.headers.emplace_back(
+      "Coppice-Warning",
+      encode_for(destination::url, found.warning).value_or("incomplete"));
+  if (found.small_checkpoint && path == checkpoint_entry) {
+    out = {head, std::move(*found.small_checkpoint)};
+    co_return ok();
   }
-
-private:
-  uint32_t first_part() const override {
-    return 0;
-  }
-
-  step on_no_tree(const proto::OutputsReply& x) override {
-    if (x.is_removed() && x.parts().empty())
-      return fail({ec::not_found, removed_outputs_text});
-    return fail(
-      {ec::not_found, x.parts().empty()
-                        ? "the task has no outputs, or has not succeeded"
-                        : "the outputs belong to the task's jobs or pieces; "
-                          "request the files of one of them"});
-  }
-
-  step on_tree() override {
-    return page_ < tree_.pages_size() ? read(tree_.pages(page_++)) : begin();
-  }
-
-  step on_page(proto::FilePage& x) override {
-    for (auto& entry : *x.mutable_entries())
-      if (file_ && entry.path().empty())
-        file_->mutable_chunks()->MergeFrom(entry.chunks());
-      else if (file_ || (entry.path() > path_ && !source_.checkpoint_of))
-        return begin();
-      else if (shown_path(entry.path()) == path_)
-        file_ = std::move(entry);
-    return on_tree();
-  }
-
-  step on_small_checkpoint(std::string data) override {
-    return path_ == checkpoint_entry ? step{head(), std::move(data), true}
-                                     : begin();
-  }
-
-  step begin() {
-    if (!file_ || file_->kind() != proto::FileEntry::FILE)
-      return fail(
-        {ec::not_found,
-         std::string{"no "}
-           + (source_.checkpoint_of ? "entry of the checkpoint" : "output")
-           + " is a regular file with the path " + in_quotes(path_)});
-    return file_->chunks().empty() ? step{head(), {}, true}
-                                   : read(file_->chunks(0));
-  }
-
-  step on_chunk(std::string data) override {
-    auto is_last = ++chunk_ == file_->chunks_size();
-    if (!is_last)
-      read(file_->chunks(chunk_));
-    return {std::exchange(has_begun_, true) ? std::nullopt
-                                            : std::optional{head()},
-            std::move(data), is_last};
-  }
-
-  http::response head() const {
-    auto out = download_head(path_);
-    if (!warning_.empty())
-      out.headers.emplace_back(
-        "Coppice-Warning",
-        encode_for(destination::url, warning_).value_or("incomplete"));
-    return out;
-  }
-
-  std::string path_;
-  std::optional<proto::FileEntry> file_;
-  int page_ = 0;
-  int chunk_ = 0;
-};
+  auto file = co_await co_await find_entry(std::move(found), path);
+  if (!file || file->kind() != proto::FileEntry::FILE)
+    co_return error{
+      ec::not_found,
+      std::string{"no "}
+        + (source.checkpoint_of ? "entry of the checkpoint" : "output")
+        + " is a regular file with the path " + in_quotes(path)};
+  auto& chunks = file->chunks();
+  if (!chunks.empty())
+    out.part = co_await co_await read_object(chunks[0]);
+  out.head = head;
+  for (auto i = 1; i < chunks.size(); ++i)
+    out.part = co_await co_await read_object(chunks[i], &out);
+  co_return ok();
+}
 
 result<file_source> outputs_in(const call& x) {
-  auto id = task(x);
-  return id ? result<file_source>{file_source{id.value()}} : id.error();
+  auto id = COPPICE_TRY(task(x));
+  return file_source{id};
 }
 
 result<file_source> checkpoint_in(const call& x) {
-  auto id = task(x);
-  auto attempt = id ? number(x, "attempt", 1'000'000'000) : id.error();
-  if (!attempt)
-    return attempt.error();
-  return file_source{id.value(), attempt.value(),
+  auto id = COPPICE_TRY(task(x));
+  auto attempt = COPPICE_TRY(number(x, "attempt", 1'000'000'000));
+  return file_source{id, attempt,
                      std::string{x.parameter("version").value_or("")}};
 }
 
 template <auto ReadSource>
 result<stream_ptr> open_file_list(const call& x) {
-  auto source = ReadSource(x);
-  auto after = source ? number(x, "after", 1'000'000'000) : source.error();
-  if (!after)
-    return after.error();
-  return stream_ptr{
-    std::make_unique<file_list_stream>(source.value(), after.value())};
+  auto source = COPPICE_TRY(ReadSource(x));
+  auto after = COPPICE_TRY(number(x, "after", 1'000'000'000));
+  return stream_of(send_file_list, source, after);
 }
 
 result<stream_ptr> open_file_of(const call& x, file_source source) {
-  auto path = file_path(x);
-  if (!path)
-    return path.error();
-  return stream_ptr{
-    std::make_unique<file_stream>(std::move(source), std::move(path.value()))};
+  auto path = COPPICE_TRY(file_path(x));
+  return stream_of(send_file, std::move(source), std::move(path));
 }
 
 template <auto ReadSource>
 result<stream_ptr> open_task_file(const call& x) {
-  auto source = ReadSource(x);
-  return source ? open_file_of(x, source.value()) : source.error();
+  auto source = COPPICE_TRY(ReadSource(x));
+  return open_file_of(x, source);
 }
 
 result<stream_ptr> open_input_file(const call& x) {

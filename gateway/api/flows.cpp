@@ -71,7 +71,10 @@ result<proto::Request> ask_start(const call& x) {
   if (auto read = x.body.empty() ? ok() : from_json(x.body, start); !read)
     return error{ec::invalid_argument,
                  "not parameters in JSON: " + read.error().message};
-  start.set_name(flow_name(x));
+  // Managers that do not know the field "flow" must not find a name.
+  start.set_name(start.has_flow() ? "" : flow_name(x));
+  if (start.has_flow())
+    start.mutable_flow()->set_name(flow_name(x));
   if (auto key = key_in_header(x); !key.empty())
     start.set_idempotency_key(key);
   // Retries are safe only with a key.

@@ -28,6 +28,24 @@ http::response answer_me(const call& x) {
   return json(me);
 }
 
+result<proto::Request> ask_sign_in(const call& x) {
+  proto::Request request;
+  request.mutable_sign_in()->set_open(std::string{bearer_token(x.headers)});
+  return request;
+}
+
+result<proto::Request> ask_sign_out(const call& x) {
+  proto::Request request;
+  request.mutable_sign_in()->set_close(std::string{bearer_token(x.headers)});
+  return request;
+}
+
+http::response answer_sign_in(const call&, const proto::Reply& x) {
+  auto out = json(x.token());
+  out.headers.emplace_back("Cache-Control", "no-store");
+  return out;
+}
+
 result<proto::Request> ask_ready(const call&) {
   proto::Request request;
   request.mutable_shards();
@@ -67,6 +85,19 @@ void add_gateway_routes(std::vector<route>& xs) {
   add("/v1/traffic", "getTraffic", own_news::traffic);
   add("/v1/changes", "followChanges", own_news::changes);
   add("/v1/me", "getMe", own_answer{answer_me});
+  xs.push_back({"POST",
+                "/v1/sign-in",
+                "signIn",
+                {},
+                body_use::none,
+                question{ask_sign_in, answer_sign_in}});
+  xs.back().takes_links = true;
+  xs.push_back({"DELETE",
+                "/v1/sign-in",
+                "signOut",
+                {},
+                body_use::none,
+                question{ask_sign_out, answer_sign_in}});
   add("/v1/openapi.json", "getDescription", own_answer{answer_description});
 }
 

@@ -8,8 +8,8 @@
 #include "runtime/json/encoding.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/names/name_finder.hpp"
-
-#include <charconv>
+#include "runtime/refusal.hpp"
+#include "runtime/text/strings.hpp"
 
 namespace coppice::api {
 
@@ -39,21 +39,19 @@ http::response json(const google::protobuf::Message& x, unsigned status) {
 }
 
 http::response refused(const proto::Error& x) {
-  return http::problem({static_cast<ec>(x.code()), x.message()});
+  return http::problem(to_error(x));
 }
 
 result<uint32_t> number(const call& x, std::string_view name, uint32_t most) {
   auto text = x.parameter(name);
   if (!text)
     return 0u;
-  uint32_t value = 0;
-  auto* end = text->data() + text->size();
-  auto [stopped, code] = std::from_chars(text->data(), end, value);
-  if (code != std::errc{} || stopped != end || value > most)
+  auto value = parse_number<uint32_t>(*text);
+  if (!value || *value > most)
     return error{ec::invalid_argument, "'" + std::string{name}
                                          + "' must be a number up to "
                                          + std::to_string(most)};
-  return value;
+  return *value;
 }
 
 result<bool> flag(const call& x, std::string_view name) {
@@ -66,8 +64,7 @@ result<bool> flag(const call& x, std::string_view name) {
 
 result<std::string> task(const call& x) {
   auto& text = x.path.at("id");
-  if (auto okay = check_task_name(text); !okay)
-    return okay.error();
+  COPPICE_TRY(check_task_name(text));
   return text;
 }
 

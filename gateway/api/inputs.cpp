@@ -11,6 +11,7 @@
 #include "runtime/files/store_requests.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/spec/item_table.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <google/protobuf/stubs/strutil.h>
 
@@ -120,12 +121,10 @@ result<stream_ptr> open_input(const call& x) {
   if (auto read = from_json(x.body, body); !read)
     return error{ec::invalid_argument,
                  "not a list of files in JSON: " + read.error().message};
-  auto check = flag(x, "check");
-  auto files = check ? read_input_files(body, !check.value()) : check.error();
-  if (!files)
-    return files.error();
-  return stream_ptr{std::make_unique<input_stream>(
-    std::move(files.value()), check.value(), charged_product(x))};
+  auto check = COPPICE_TRY(flag(x, "check"));
+  auto files = COPPICE_TRY(read_input_files(body, !check));
+  return stream_ptr{std::make_unique<input_stream>(std::move(files), check,
+                                                   charged_product(x))};
 }
 
 /// Fast path for a JSON body without whitespace or escapes; several times
@@ -170,9 +169,16 @@ result<stream_ptr> open_chunks(const call& x) {
 http::response answer_table(const call& x) {
   proto::TableFile file;
   auto read = from_json(x.body, file);
-  auto table = read ? read_table(file.data(),
-                                 {file.columns().begin(), file.columns().end()})
-                    : read.error();
+  auto text = read
+                ? read_user_text(std::move(*file.mutable_data()), "the table")
+                : std::string{};
+  if (!text)
+    return http::problem(text.error());
+  table_options how{.wanted = {file.columns().begin(), file.columns().end()},
+                    .max_bytes = max_inline_table_bytes};
+  if (file.has_table_comments())
+    how.comments = file.table_comments();
+  auto table = read ? read_table(text.value(), how) : read.error();
   if (table)
     return json(table.value());
   auto& why = table.error().message;

@@ -27,8 +27,7 @@ result<proto::Request> ask_lease(const call& x) {
   request.set_is_first(wanted.request_id().empty());
   if (request.is_first())
     wanted.set_request_id(make_idempotency_key());
-  if (auto okay = check_lease_request(wanted); !okay)
-    return okay.error();
+  COPPICE_TRY(check_lease_request(wanted));
   return request;
 }
 
@@ -59,8 +58,7 @@ result<proto::Request> ask_news(const call& x, F news) {
     if (auto read = from_json(x.body, body); !read)
       return error{ec::invalid_argument,
                    "not a report on a lease in JSON: " + read.error().message};
-  if (auto okay = check_lease_news(request.client_lease()); !okay)
-    return okay.error();
+  COPPICE_TRY(check_lease_news(request.client_lease()));
   return request;
 }
 

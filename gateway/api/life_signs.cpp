@@ -3,8 +3,7 @@
 
 #include "gateway/api/stream.hpp"
 #include "gateway/http/gzip_writer.hpp"
-
-#include <boost/algorithm/string/predicate.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <string_view>
@@ -25,7 +24,7 @@ bool asks_for_gzip(const call& x) {
     auto item = rest.substr(0, rest.find(','));
     rest.remove_prefix(std::min(item.size() + 1, rest.size()));
     item.remove_prefix(std::min(item.find_first_not_of(' '), item.size()));
-    if (boost::algorithm::iequals(item, "gzip"))
+    if (equals_ignoring_case(item, "gzip"))
       return true;
   }
   return false;

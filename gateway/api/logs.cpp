@@ -6,10 +6,11 @@
 #include "gateway/http/problem.hpp"
 #include "runtime/output/output_reader.hpp"
 #include "runtime/output/service_reader.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/service/service_rules.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 #include <utility>
 
@@ -219,7 +220,7 @@ private:
   }
 
   step on_refusal(const proto::Error& x) {
-    auto code = static_cast<ec>(x.code());
+    auto code = code_of(x);
     auto passes = code == ec::not_leader || code == ec::unreachable
                   || code == ec::deadline_exceeded || code == ec::overloaded;
     if (passes && ++failures_ < most_output_failures)
@@ -247,16 +248,9 @@ std::optional<byte_range> read_range(std::string_view text) {
   auto dash = text.find('-');
   if (dash == std::string_view::npos)
     return std::nullopt;
-  auto read = [](std::string_view digits) -> std::optional<uint64_t> {
-    uint64_t x = 0;
-    auto* end = digits.data() + digits.size();
-    auto [stopped, code] = std::from_chars(digits.data(), end, x);
-    return code == std::errc{} && stopped == end ? std::optional{x}
-                                                 : std::nullopt;
-  };
-  auto first = read(text.substr(0, dash));
+  auto first = parse_number<uint64_t>(text.substr(0, dash));
   auto tail = text.substr(dash + 1);
-  auto last = tail.empty() ? UINT64_MAX - 1 : read(tail);
+  auto last = tail.empty() ? UINT64_MAX - 1 : parse_number<uint64_t>(tail);
   if (!last || *last == UINT64_MAX)
     return std::nullopt;
   if (dash == 0 && !tail.empty())
@@ -269,19 +263,12 @@ std::optional<byte_range> read_range(std::string_view text) {
 result<output_order> read_output_order(const call& x, std::string name) {
   output_order out{.name = std::move(name),
                    .node = std::string{x.parameter("node").value_or("")}};
-  auto attempt = number(x, "attempt", 1'000'000'000);
-  if (!attempt)
-    return attempt.error();
-  out.attempt = attempt.value();
-  auto tail = number(x, "tail", 1'000'000'000);
-  if (!tail)
-    return tail.error();
+  out.attempt = COPPICE_TRY(number(x, "attempt", 1'000'000'000));
+  auto tail = COPPICE_TRY(number(x, "tail", 1'000'000'000));
   if (x.parameter("tail"))
-    out.tail = tail.value();
-  auto follow = flag(x, "follow");
-  if (!follow)
-    return follow.error();
-  if (follow.value())
+    out.tail = tail;
+  auto follow = COPPICE_TRY(flag(x, "follow"));
+  if (follow)
     out.follow = follow_mode::attempt;
   return out;
 }
@@ -295,11 +282,8 @@ stream_ptr open_whole_output(const call& x, output_order order) {
 } // namespace
 
 result<stream_ptr> open_logs(const call& x) {
-  auto id = task(x);
-  auto order = id ? read_output_order(x, id.value()) : id.error();
-  if (!order)
-    return order.error();
-  auto& what = order.value();
+  auto id = COPPICE_TRY(task(x));
+  auto what = COPPICE_TRY(read_output_order(x, id));
   auto range = read_range(http::find_header(x.headers, "range"));
   if (range && what.follow == follow_mode::no && !what.tail
       && what.node.empty())
@@ -309,26 +293,18 @@ result<stream_ptr> open_logs(const call& x) {
 
 result<stream_ptr> open_trigger_logs(const call& x) {
   auto name = x.path.at("product") + '/' + x.path.at("name");
-  if (auto okay = check_output_name(name); !okay)
-    return okay.error();
-  auto order = read_output_order(x, std::move(name));
-  if (!order)
-    return order.error();
-  return open_whole_output(x, std::move(order.value()));
+  COPPICE_TRY(check_output_name(name));
+  auto order = COPPICE_TRY(read_output_order(x, std::move(name)));
+  return open_whole_output(x, std::move(order));
 }
 
 result<stream_ptr> open_service_output(const call& x) {
-  auto instance = number(x, "instance", max_service_instances - 1);
-  if (!instance)
-    return instance.error();
-  auto read = read_output_order(x, x.path.at("name"));
-  if (!read)
-    return read.error();
-  auto& asked = read.value();
+  auto instance = COPPICE_TRY(number(x, "instance", max_service_instances - 1));
+  auto asked = COPPICE_TRY(read_output_order(x, x.path.at("name")));
   service_log_order order{{}, asked.follow != follow_mode::no};
   order.what.set_service(asked.name);
   order.what.set_node(asked.node);
-  order.what.set_instance(instance.value());
+  order.what.set_instance(instance);
   if (asked.tail)
     order.what.set_tail(static_cast<uint32_t>(*asked.tail));
   return with_life_signs(

@@ -7,8 +7,7 @@
 #include "runtime/json/proto_json.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <string>
@@ -20,8 +19,7 @@ namespace {
 // -- nodes --------------------------------------------------------------------
 
 result<proto::Request> ask_nodes(const call& x) {
-  if (auto stale = flag(x, "stale"); !stale)
-    return stale.error();
+  COPPICE_TRY(flag(x, "stale"));
   proto::Request request;
   request.mutable_nodes();
   return request;
@@ -100,8 +98,7 @@ http::response answer_managers(const call&, const proto::Reply& x) {
 }
 
 result<proto::Request> ask_shards(const call& x) {
-  if (auto stale = flag(x, "stale"); !stale)
-    return stale.error();
+  COPPICE_TRY(flag(x, "stale"));
   proto::Request request;
   request.mutable_shards();
   return request;
@@ -117,7 +114,7 @@ result<proto::Event::Kind> parse_kind(std::string_view text) {
   std::string names;
   auto& all = *proto::Event::Kind_descriptor();
   for (auto i = 1; i < all.value_count(); ++i) {
-    auto name = boost::algorithm::to_lower_copy(all.value(i)->name());
+    auto name = to_lower(all.value(i)->name());
     if (text == name || text == all.value(i)->name())
       return static_cast<proto::Event::Kind>(all.value(i)->number());
     names += (names.empty() ? "" : ", ") + name;
@@ -129,27 +126,18 @@ result<proto::Event::Kind> parse_kind(std::string_view text) {
 
 result<proto::Request> ask_events(const call& x) {
   proto::Request request;
-  auto after = number(x, "after", 4'000'000'000);
-  if (!after)
-    return after.error();
-  auto limit = number(x, "limit", 1'000);
-  if (!limit)
-    return limit.error();
-  auto before = number(x, "before", 4'000'000'000);
-  if (!before)
-    return before.error();
+  auto after = COPPICE_TRY(number(x, "after", 4'000'000'000));
+  auto limit = COPPICE_TRY(number(x, "limit", 1'000));
+  auto before = COPPICE_TRY(number(x, "before", 4'000'000'000));
   auto& events = *request.mutable_events();
-  events.set_after(after.value());
-  events.set_before(before.value());
-  events.set_limit(limit.value());
+  events.set_after(after);
+  events.set_before(before);
+  events.set_limit(limit);
   events.set_node(std::string{x.parameter("node").value_or("")});
   for (auto& [name, value] : x.query) {
     if (name != "kind")
       continue;
-    auto kind = parse_kind(value);
-    if (!kind)
-      return kind.error();
-    events.add_kinds(kind.value());
+    events.add_kinds(COPPICE_TRY(parse_kind(value)));
   }
   return request;
 }

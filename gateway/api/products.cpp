@@ -38,15 +38,14 @@ http::response answer_product(const call& x, const proto::Reply& reply) {
 
 /// Builds the cluster request for the route that reports usage.
 result<proto::Request> ask_usage(const call& x) {
-  auto since = parse_duration(x.parameter("since").value_or("30d"));
-  if (!since)
-    return since.error();
+  auto since
+    = COPPICE_TRY(parse_duration(x.parameter("since").value_or("30d")));
   auto by = x.parameter("by").value_or("product");
   if (by != "product" && by != "owner")
     return error{ec::invalid_argument, "'by' must be product or owner"};
   proto::Request request;
   auto& usage = *request.mutable_usage();
-  usage.set_since_ms(wall_clock_ms() - since.value().count());
+  usage.set_since_ms(wall_clock_ms() - since.count());
   usage.set_by_owner(by == "owner");
   usage.set_product(std::string{x.parameter("product").value_or("")});
   usage.set_owner(std::string{x.parameter("owner").value_or("")});

@@ -114,10 +114,8 @@ private:
 } // namespace
 
 result<stream_ptr> open_progress(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
-  return stream_ptr{std::make_unique<progress_stream>(id.value())};
+  auto id = COPPICE_TRY(task(x));
+  return stream_ptr{std::make_unique<progress_stream>(id)};
 }
 
 } // namespace coppice::api

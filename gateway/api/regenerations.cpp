@@ -11,12 +11,10 @@ namespace coppice::api {
 namespace {
 
 result<proto::Request> ask_regenerations(const call& x) {
-  auto limit = number(x, "limit", 1'000);
-  if (!limit)
-    return limit.error();
+  auto limit = COPPICE_TRY(number(x, "limit", 1'000));
   proto::Request request;
   auto& what = *request.mutable_regenerations();
-  what.set_limit(limit.value());
+  what.set_limit(limit);
   what.set_of(std::string{x.parameter("of").value_or("")});
   return request;
 }
@@ -38,14 +36,12 @@ http::response answer_regenerate(const call&, const proto::Reply& x) {
 }
 
 result<proto::Request> ask_vital_history(const call& x) {
-  auto points = number(x, "points", 100'000);
-  if (!points)
-    return points.error();
+  auto points = COPPICE_TRY(number(x, "points", 100'000));
   proto::Request request;
   auto& what = *request.mutable_history();
   what.set_of(std::string{x.parameter("of").value_or("")});
   what.set_vital(std::string{x.parameter("vital").value_or("")});
-  what.set_points(points.value());
+  what.set_points(points);
   return request;
 }
 

@@ -102,6 +102,8 @@ struct route {
   /// Least role that is needed once there are tokens. `TOKEN_ROLE_UNKNOWN`:
   /// anybody may ask, without a token.
   proto::TokenRole least = proto::VIEWER;
+  /// Whether a link of `coppice login` is enough. The cluster checks it again.
+  bool takes_links = false;
 };
 
 /// Returns the whole API.

@@ -35,7 +35,9 @@ http::response answer_service(const call& x, const proto::Reply& reply) {
 }
 
 result<proto::Request> ask_move(const call& x) {
+  auto afresh = COPPICE_TRY(flag(x, "afresh"));
   proto::Request request;
+  request.mutable_service()->set_afresh(afresh);
   request.mutable_service()->set_move(x.path.at("name"));
   return request;
 }
@@ -62,6 +64,7 @@ void add_service_routes(std::vector<route>& xs) {
   add("POST", "/v1/services/{name}/move", "moveService",
       {ask_move, answer_move});
   xs.back().least = proto::OPERATOR;
+  xs.back().parameters = {{"afresh"}};
 }
 
 } // namespace coppice::api

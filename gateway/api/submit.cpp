@@ -66,8 +66,7 @@ result<proto::Request> ask_submit_batch(const call& x) {
     return error{ec::invalid_argument,
                  "several tasks at once must have less than 1 MiB in total; "
                  "send them in several requests"};
-  if (auto okay = check_request(request); !okay)
-    return okay.error();
+  COPPICE_TRY(check_request(request));
   return request;
 }
 

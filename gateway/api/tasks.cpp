@@ -13,9 +13,9 @@
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cstdint>
 
 namespace coppice::api {
@@ -40,20 +40,16 @@ result<proto::TaskState> parse_state(std::string_view text) {
 
 /// Reads the order and the earliest time.
 result<> read_order(const call& x, proto::ListRequest& out) {
-  auto newest = flag(x, "newest");
-  if (!newest)
-    return newest.error();
+  auto newest = COPPICE_TRY(flag(x, "newest"));
   if (auto text = x.parameter("since")) {
-    auto since = parse_duration(*text);
-    if (!since)
-      return since.error();
-    out.set_max_age_ms(std::max<int64_t>(1, since.value().count()));
+    auto since = COPPICE_TRY(parse_duration(*text));
+    out.set_max_age_ms(std::max<int64_t>(1, since.count()));
   }
-  out.set_newest_first(newest.value() || out.max_age_ms() > 0);
+  out.set_newest_first(newest || out.max_age_ms() > 0);
   auto text = x.parameter("afterMs").value_or("0");
-  int64_t after = 0;
-  auto* end = text.data() + text.size();
-  if (std::from_chars(text.data(), end, after).ptr != end || text.empty())
+  std::string_view rest = text;
+  auto after = take_number<int64_t>(rest).value_or(0);
+  if (text.empty() || !rest.empty())
     return error{ec::invalid_argument, "'afterMs' must be a whole number"};
   out.set_after_ms(after);
   return ok();
@@ -64,13 +60,11 @@ result<proto::Request> ask_list(const call& x) {
   auto& list = *request.mutable_list();
   list.set_product(std::string{x.parameter("product").value_or("")});
   if (auto after = x.parameter("after")) {
-    if (auto okay = check_task_name(*after); !okay)
-      return okay.error();
+    COPPICE_TRY(check_task_name(*after));
     list.set_after(std::string{*after});
   }
   if (auto job = x.parameter("of")) {
-    if (auto okay = check_task_name(*job); !okay)
-      return okay.error();
+    COPPICE_TRY(check_task_name(*job));
     list.set_of(std::string{*job});
   }
   if (auto flow = x.parameter("flow")) {
@@ -82,28 +76,16 @@ result<proto::Request> ask_list(const call& x) {
   list.set_kind(std::string{x.parameter("kind").value_or("")});
   list.set_node(std::string{x.parameter("node").value_or("")});
   list.set_text(std::string{x.parameter("text").value_or("")});
-  if (auto ordered = read_order(x, list); !ordered)
-    return ordered.error();
-  auto limit = number(x, "limit", max_page_tasks);
-  if (!limit)
-    return limit.error();
-  list.set_limit(limit.value());
-  auto stale = flag(x, "stale");
-  if (!stale)
-    return stale.error();
-  request.set_stale(stale.value());
+  COPPICE_TRY(read_order(x, list));
+  list.set_limit(COPPICE_TRY(number(x, "limit", max_page_tasks)));
+  request.set_stale(COPPICE_TRY(flag(x, "stale")));
   for (auto& [name, value] : x.query) {
     if (name != "state")
       continue;
-    auto state = parse_state(value);
-    if (!state)
-      return state.error();
-    list.add_states(state.value());
+    list.add_states(COPPICE_TRY(parse_state(value)));
   }
-  auto failed = flag(x, "failed");
-  if (!failed)
-    return failed.error();
-  if (auto okay = failed.value() ? select_failed(list) : ok(); !okay)
+  auto failed = COPPICE_TRY(flag(x, "failed"));
+  if (auto okay = failed ? select_failed(list) : ok(); !okay)
     return error{ec::invalid_argument, "'failed' " + okay.error().message};
   return request;
 }
@@ -128,8 +110,7 @@ result<proto::Request> ask_tasks(const call& x) {
     if (name != "id")
       return error{ec::invalid_argument,
                    "'id' cannot be combined with other parameters"};
-    if (auto okay = check_task_name(value); !okay)
-      return okay.error();
+    COPPICE_TRY(check_task_name(value));
     request.mutable_get()->add_ids(value);
   }
   return request;
@@ -156,16 +137,14 @@ http::response answer_counts(const call&, const proto::Reply& x) {
 }
 
 result<proto::Request> ask_get(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
-  auto stale = flag(x, "stale");
-  if (!stale)
-    return stale.error();
+  auto id = COPPICE_TRY(task(x));
+  auto stale = COPPICE_TRY(flag(x, "stale"));
+  auto age = COPPICE_TRY(flag(x, "age"));
   proto::Request request;
-  request.mutable_get()->add_ids(id.value());
+  request.mutable_get()->add_ids(id);
   request.mutable_get()->set_full(true);
-  request.set_stale(stale.value());
+  request.mutable_get()->set_wants_age(age);
+  request.set_stale(stale);
   return request;
 }
 
@@ -183,11 +162,9 @@ result<stream_ptr> open_task(const call& x) {
 }
 
 result<proto::Request> ask_explain(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
+  auto id = COPPICE_TRY(task(x));
   proto::Request request;
-  request.mutable_explain()->set_id(id.value());
+  request.mutable_explain()->set_id(id);
   return request;
 }
 
@@ -216,17 +193,14 @@ result<proto::TaskIds> read_ids(const call& x) {
   if (ids.ids().empty())
     return error{ec::invalid_argument, "'ids' is empty"};
   for (auto& id : ids.ids())
-    if (auto okay = check_task_name(id); !okay)
-      return okay.error();
+    COPPICE_TRY(check_task_name(id));
   return ids;
 }
 
 result<proto::Request> ask_cancel_all(const call& x) {
-  auto ids = read_ids(x);
-  if (!ids)
-    return ids.error();
+  auto ids = COPPICE_TRY(read_ids(x));
   proto::Request request;
-  *request.mutable_cancel()->mutable_ids() = ids.value().ids();
+  *request.mutable_cancel()->mutable_ids() = ids.ids();
   return request;
 }
 
@@ -235,11 +209,9 @@ http::response answer_cancel_all(const call&, const proto::Reply& x) {
 }
 
 result<proto::Request> ask_retry_all(const call& x) {
-  auto ids = read_ids(x);
-  if (!ids)
-    return ids.error();
+  auto ids = COPPICE_TRY(read_ids(x));
   proto::Request request;
-  *request.mutable_retry()->mutable_ids() = ids.value().ids();
+  *request.mutable_retry()->mutable_ids() = ids.ids();
   return request;
 }
 
@@ -248,15 +220,11 @@ http::response answer_retry_all(const call&, const proto::Reply& x) {
 }
 
 result<proto::Request> ask_cancel(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
-  auto now = flag(x, "now");
-  if (!now)
-    return now.error();
+  auto id = COPPICE_TRY(task(x));
+  auto now = COPPICE_TRY(flag(x, "now"));
   proto::Request request;
-  request.mutable_cancel()->add_ids(id.value());
-  request.mutable_cancel()->set_now(now.value());
+  request.mutable_cancel()->add_ids(id);
+  request.mutable_cancel()->set_now(now);
   return request;
 }
 
@@ -265,11 +233,9 @@ http::response answer_cancel(const call&, const proto::Reply& x) {
 }
 
 result<proto::Request> ask_series(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
+  auto id = COPPICE_TRY(task(x));
   proto::Request request;
-  request.mutable_series()->set_id(id.value());
+  request.mutable_series()->set_id(id);
   return request;
 }
 
@@ -279,14 +245,12 @@ http::response answer_series(const call&, const proto::Reply& x) {
 
 /// Reads a request whose body has new options for a task.
 result<proto::Request> read_change_request(const call& x) {
-  auto id = task(x);
-  auto change = id ? read_change(x.body) : id.error();
-  if (!change)
-    return change.error();
+  auto id = COPPICE_TRY(task(x));
+  auto change = COPPICE_TRY(read_change(x.body));
   proto::Request request;
-  request.mutable_change()->set_id(id.value());
+  request.mutable_change()->set_id(id);
   request.mutable_change()->set_key(make_idempotency_key());
-  *request.mutable_change()->mutable_change() = std::move(change.value());
+  *request.mutable_change()->mutable_change() = std::move(change);
   return request;
 }
 
@@ -316,25 +280,28 @@ result<proto::Request> ask_retry_with_options(const call& x) {
 result<proto::Request> ask_retry(const call& x) {
   if (!x.body.empty())
     return ask_retry_with_options(x);
-  auto id = task(x);
-  if (!id)
-    return id.error();
-  auto latest = flag(x, "latest");
-  auto keeps = latest ? flag(x, "keepProgress") : latest.error();
-  if (!keeps)
-    return keeps.error();
-  if (keeps.value() && !latest.value())
+  auto id = COPPICE_TRY(task(x));
+  auto latest = COPPICE_TRY(flag(x, "latest"));
+  auto keeps = COPPICE_TRY(flag(x, "keepProgress"));
+  if (keeps && !latest)
     return error{ec::invalid_argument,
                  "'keepProgress' only works with 'latest'"};
   auto fresh = flag(x, "fresh");
-  if (!fresh || (fresh.value() && latest.value()))
+  if (!fresh || (fresh.value() && latest))
     return fresh ? error{ec::invalid_argument,
                          "'fresh' and 'latest' contradict each other"}
                  : fresh.error();
   proto::RetryRequest retry;
-  retry.add_ids(id.value());
+  retry.add_ids(id);
   retry.set_fresh(fresh.value());
+  proto::Request request;
   for (auto& [name, value] : x.query) {
+    if (name == "reuse") {
+      if (!latest)
+        return error{ec::invalid_argument, "'reuse' only works with 'latest'"};
+      request.mutable_retry_latest()->add_reuse(value);
+      continue;
+    }
     if (name == "latest" || name == "keepProgress" || name == "fresh")
       continue;
     auto how = name == "only"   ? proto::ONLY_THESE
@@ -346,13 +313,12 @@ result<proto::Request> ask_retry(const call& x) {
     retry.set_how(how);
     retry.add_jobs(value);
   }
-  proto::Request request;
-  if (latest.value()) {
+  if (latest) {
     auto& renewed = *request.mutable_retry_latest();
-    renewed.set_id(id.value());
+    renewed.set_id(id);
     *renewed.mutable_jobs() = retry.jobs();
     renewed.set_how(retry.how());
-    renewed.set_keep_progress(keeps.value());
+    renewed.set_keep_progress(keeps);
   } else {
     *request.mutable_retry() = retry;
   }
@@ -361,12 +327,10 @@ result<proto::Request> ask_retry(const call& x) {
 
 /// Lists the tasks of a run or a distributed job.
 result<proto::Request> ask_jobs(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
+  auto id = COPPICE_TRY(task(x));
   auto request = ask_list(x);
   if (request)
-    request.value().mutable_list()->set_of(id.value());
+    request.value().mutable_list()->set_of(id);
   return request;
 }
 
@@ -382,12 +346,10 @@ http::response answer_retry(const call&, const proto::Reply& x) {
 
 template <bool Resume>
 result<proto::Request> ask_hold(const call& x) {
-  auto id = task(x);
-  if (!id)
-    return id.error();
+  auto id = COPPICE_TRY(task(x));
   proto::Request request;
   request.mutable_hold()->set_resume(Resume);
-  request.mutable_hold()->add_ids(id.value());
+  request.mutable_hold()->add_ids(id);
   return request;
 }
 
@@ -422,7 +384,7 @@ void add_task_routes(std::vector<route>& xs) {
     .body
     = body_use::required;
   add("GET", "/v1/tasks/{id}", "getTask", streaming{open_task}).parameters
-    = {{"stale"}, {"wait"}};
+    = {{"stale"}, {"wait"}, {"age"}};
   add("GET", "/v1/tasks/{id}/explain", "explainTask",
       question{ask_explain, answer_explain});
   add("GET", "/v1/tasks/{id}/usage", "getTaskUsage",
@@ -439,8 +401,9 @@ void add_task_routes(std::vector<route>& xs) {
     = {{"now"}};
   auto& retry = add("POST", "/v1/tasks/{id}/retry", "retryTask",
                     question{ask_retry, answer_retry});
-  retry.parameters = {{"from", true}, {"only", true},   {"skip", true},
-                      {"latest"},     {"keepProgress"}, {"fresh"}};
+  retry.parameters
+    = {{"from", true},   {"only", true}, {"skip", true}, {"latest"},
+       {"keepProgress"}, {"fresh"},      {"reuse", true}};
   retry.body = body_use::optional;
   auto& change = add("POST", "/v1/tasks/{id}/change", "changeTask",
                      question{ask_task_change, answer_task_change});

@@ -6,7 +6,6 @@
 #include "gateway/http/problem.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/spec/idempotency_key.hpp"
-#include "runtime/text/text_decoder.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/trigger_answers.hpp"
 
@@ -75,17 +74,15 @@ http::response answer_trigger(const call& x, const proto::Reply& reply) {
 
 result<proto::Request> ask_put_trigger(const call& x) {
   proto::Request request;
-  auto read
-    = read_body(x, trigger_name(x), *change_in(request).add_put_triggers());
-  return read ? result<proto::Request>{request} : read.error();
+  COPPICE_TRY(
+    read_body(x, trigger_name(x), *change_in(request).add_put_triggers()));
+  return request;
 }
 
 /// Completes a change of a trigger with the query parameter `discard`.
 result<proto::Request> with_discard(const call& x, proto::Request request) {
-  auto discard = flag(x, "discard");
-  if (!discard)
-    return discard.error();
-  if (discard.value())
+  auto discard = COPPICE_TRY(flag(x, "discard"));
+  if (discard)
     change_in(request).add_discard(trigger_name(x));
   return request;
 }
@@ -127,12 +124,10 @@ http::response answer_fire(const call& x, const proto::Reply& reply) {
 }
 
 result<proto::Request> ask_history(const call& x) {
-  auto limit = number(x, "limit", most_firings);
-  if (!limit)
-    return limit.error();
+  auto limit = COPPICE_TRY(number(x, "limit", most_firings));
   proto::Request request;
   request.mutable_firings()->set_name(trigger_name(x));
-  request.mutable_firings()->set_limit(limit.value());
+  request.mutable_firings()->set_limit(limit);
   return request;
 }
 
@@ -171,7 +166,7 @@ result<proto::Request> ask_emit(const call& x) {
   proto::Request request;
   auto& out = *request.mutable_emit();
   out.set_name(x.path.at("name"));
-  out.set_data(decode_text(x.body));
+  out.set_data(x.body);
   auto key = key_in_header(x);
   out.set_idempotency_key(key.empty() ? make_idempotency_key() : key);
   return request;
@@ -198,9 +193,9 @@ http::response answer_calendar(const call& x, const proto::Reply& reply) {
 
 result<proto::Request> ask_put_calendar(const call& x) {
   proto::Request request;
-  auto read
-    = read_body(x, x.path.at("name"), *change_in(request).add_put_calendars());
-  return read ? result<proto::Request>{request} : read.error();
+  COPPICE_TRY(
+    read_body(x, x.path.at("name"), *change_in(request).add_put_calendars()));
+  return request;
 }
 
 result<proto::Request> ask_delete_calendar(const call& x) {

@@ -126,8 +126,8 @@ void forwarder::serve(service_target target, http::request x,
 
 void forwarder::begin(std::shared_ptr<boost::asio::io_context> io) {
   core_->timer.emplace(*io);
-  core_->links
-    = std::make_unique<upstreams>(io, upstream_limits{}, core_->options.keys);
+  core_->links = std::make_unique<upstreams>(
+    io, upstream_limits{}, core_->options.keys, core_->options.checks_accounts);
   if (core_->options.store) {
     // Weak, so that nothing is called after the end.
     auto post = [io, to = std::weak_ptr<core>{core_}](auto f) {

@@ -90,6 +90,8 @@ struct forwarder_options {
   std::shared_ptr<const local_services> local;
   /// For TLS to the listeners of nodes; null for none.
   tls::keyring_ptr keys;
+  /// Whether listeners without TLS must pass `check_dialled_account`.
+  bool checks_accounts = false;
   /// Whether clients reconnect when an event stream ends. If not, it is an
   /// answer like any other.
   bool clients_reconnect = true;

@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -3,8 +3,9 @@
 
 #include "gateway/forward/visitor_rules.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace coppice::forward {
@@ -67,8 +68,9 @@ std::optional<std::string_view> find_cookie(std::string_view list,
     auto pair = list.substr(0, list.find(';'));
     list.remove_prefix(std::min(list.size(), pair.size() + 1));
     auto equals = pair.find('=');
-    if (equals != pair.npos && trimmed(pair.substr(0, equals)) == name)
-      return trimmed(pair.substr(equals + 1));
+    if (equals != pair.npos
+        && trim(pair.substr(0, equals), space_or_tab) == name)
+      return trim(pair.substr(equals + 1), space_or_tab);
   }
   return std::nullopt;
 }
@@ -81,11 +83,7 @@ std::string host_name(std::string_view header) {
   header = header.substr(0, header.find(':', end));
   if (header.ends_with('.'))
     header.remove_suffix(1);
-  std::string name{header};
-  for (auto& c : name)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-  return name;
+  return to_lower(header);
 }
 
 std::optional<destination> find_destination(const http::request& x,
@@ -131,12 +129,7 @@ std::optional<uint32_t> sticky_instance(const http::header_list& xs,
   auto name = cookie_name(service);
   for (auto& [key, list] : xs) {
     auto text = key == "cookie" ? find_cookie(list, name) : std::nullopt;
-    if (!text)
-      continue;
-    uint32_t instance = 0;
-    auto* end = text->data() + text->size();
-    auto parsed = std::from_chars(text->data(), end, instance);
-    if (parsed.ec == std::errc{} && parsed.ptr == end)
+    if (auto instance = parse_number<uint32_t>(text.value_or("")))
       return instance;
   }
   return std::nullopt;

@@ -47,10 +47,8 @@ result<double> value_of(const proto::ServiceGauge& x,
   if (page.status != 200)
     return error{ec::not_found,
                  "was answered with " + std::to_string(page.status)};
-  auto metric = parse_metric(x.metric());
-  if (!metric)
-    return metric.error();
-  return read_gauge(page.body, metric.value());
+  auto metric = COPPICE_TRY(parse_metric(x.metric()));
+  return read_gauge(page.body, metric);
 }
 
 /// Records the gauges that are on the page at *path*.

@@ -9,13 +9,13 @@
 #include "gateway/upstream/head_rules.hpp"
 #include "gateway/upstream/process_visit.hpp"
 #include "gateway/upstream/upstream.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 
 #include <algorithm>
 #include <atomic>
-#include <charconv>
 #include <chrono>
 #include <limits>
 #include <optional>
@@ -39,20 +39,17 @@ struct addressee {
   uint64_t epoch = 0;
 };
 
-template <class T>
-bool read_number(std::string_view text, T& x) {
-  auto end = text.data() + text.size();
-  auto parsed = std::from_chars(text.data(), end, x);
-  return parsed.ec == std::errc{} && parsed.ptr == end;
-}
-
 std::optional<addressee> read_addressee(const http::request& x) {
   addressee y;
   y.who.service = std::string{http::find_header(x.headers, service_header)};
-  if (!read_number(http::find_header(x.headers, instance_header),
-                   y.who.instance)
-      || !read_number(http::find_header(x.headers, epoch_header), y.epoch))
+  auto instance
+    = parse_number<uint32_t>(http::find_header(x.headers, instance_header));
+  auto epoch
+    = parse_number<uint64_t>(http::find_header(x.headers, epoch_header));
+  if (!instance || !epoch)
     return std::nullopt;
+  y.who.instance = *instance;
+  y.epoch = *epoch;
   return y;
 }
 
@@ -63,10 +60,7 @@ bool may_pass(std::string_view x) {
            && std::string_view{"\"(),/:;<=>?@[\\]{}"}.find(c)
                 == std::string_view::npos;
   };
-  std::string name{x};
-  std::transform(name.begin(), name.end(), name.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  });
+  auto name = to_lower(x);
   return !name.empty() && std::all_of(name.begin(), name.end(), is_token)
          && !is_hop_by_hop(name) && name != "content-length"
          && !name.starts_with(own_prefix);
@@ -83,7 +77,7 @@ http::response make_response(proto::ServiceAnswer& x) {
   for (auto& header : *x.mutable_headers()) {
     if (!may_pass(header.name()))
       continue;
-    y.dated = y.dated || is_same_name(header.name(), "date");
+    y.dated = y.dated || equals_ignoring_case(header.name(), "date");
     y.headers.emplace_back(std::move(*header.mutable_name()),
                            std::move(*header.mutable_value()));
   }

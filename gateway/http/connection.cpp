@@ -5,6 +5,7 @@
 
 #include "gateway/http/problem.hpp"
 #include "runtime/os/keep_alive.hpp"
+#include "runtime/os/peer_account.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -45,6 +46,7 @@ connection::connection(server_core& core, tcp_socket socket, port_kind port)
     socket_(std::move(socket)),
     timer_(core.io),
     input_timer_(core.io),
+    guard_timer_(core.io),
     buffer_(core.limits.header_bytes + 2 * read_ahead),
     port_(port) {
   ++core_.connections;
@@ -74,6 +76,15 @@ void connection::start() {
     await_first_byte(is_local);
   else
     read_idle();
+}
+
+bool connection::is_from_owner() {
+  if (!from_owner_) {
+    auto uid = peer_account(socket_.native_handle(), socket_origin::accepted);
+    if (uid || uid.error().code != ec::system_failure)
+      from_owner_ = is_root_or_self(uid);
+  }
+  return from_owner_.value_or(false);
 }
 
 void connection::turn_away() {
@@ -345,6 +356,20 @@ void connection::watch_server(uint64_t number, std::function<void()> stops) {
     stops_ = std::move(stops);
 }
 
+void connection::guard(uint64_t number, std::function<bool()> is_allowed) {
+  guard_timer_.expires_after(std::chrono::seconds{1});
+  guard_timer_.async_wait([weak = weak_from_this(), number,
+                           f = std::move(is_allowed)](error_code code) mutable {
+    auto self = weak.lock();
+    if (code || !self || number != self->number_ || !self->is_answering())
+      return;
+    if (f())
+      self->guard(number, std::move(f));
+    else
+      self->close();
+  });
+}
+
 void connection::watch() {
   if (std::exchange(watching_, true))
     return;
@@ -442,6 +467,7 @@ void connection::close() {
   lingers_until_.reset();
   timer_.cancel();
   input_timer_.cancel();
+  guard_timer_.cancel();
   error_code ignored;
   socket_.close(ignored);
   end_entry(false);

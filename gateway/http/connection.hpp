@@ -103,6 +103,9 @@ public:
   /// Closes at once.
   void abort();
 
+  /// See `exchange::is_from_owner`.
+  bool is_from_owner();
+
   // -- modifiers: the answer to request *number* ------------------------------
 
   void respond(uint64_t number, response x);
@@ -118,6 +121,8 @@ public:
   void watch(uint64_t number, std::function<void()> gone);
 
   void watch_server(uint64_t number, std::function<void()> stops);
+
+  void guard(uint64_t number, std::function<bool()> is_allowed);
 
   /// Handles the loss of the exchange: nobody is left to answer.
   void dropped(uint64_t number);
@@ -276,6 +281,8 @@ private:
   time looks_at_ = time::max();
   /// Limits the wait for a part of an upload, while an answer may be written.
   boost::asio::steady_timer input_timer_;
+  /// See `exchange::guard`.
+  boost::asio::steady_timer guard_timer_;
   /// Set once it lingers.
   std::optional<time> lingers_until_;
   boost::beast::flat_buffer buffer_;
@@ -306,6 +313,8 @@ private:
   bool knows_header_ = false;
   bool keep_alive_ = true;
   bool from_loopback_ = false;
+  /// Absent until the kernel has been asked.
+  std::optional<bool> from_owner_;
   const port_kind port_;
   bool is_head_ = false;
   bool chunked_ = false;

@@ -53,6 +53,8 @@ struct request {
   std::shared_ptr<access_entry> entry{};
   bool is_http_1_0 = false;
   bool is_https = false;
+  /// Set by the gateway; see `api::is_stranger`.
+  bool from_stranger = false;
 };
 
 /// A part of what a client sends after the head of its request.
@@ -141,6 +143,18 @@ public:
   /// client that has already sent its next request is not watched.
   virtual void watch(std::function<void()> gone) {
     static_cast<void>(gone);
+  }
+
+  /// Returns whether the client is a process of root or of this user. Only for
+  /// the server's thread. The first call on a connection asks the kernel.
+  virtual bool is_from_owner() {
+    return false;
+  }
+
+  /// Calls *is_allowed* on the server's thread each second until the answer
+  /// ends, and closes the connection if it returns false.
+  virtual void guard(std::function<bool()> is_allowed) {
+    static_cast<void>(is_allowed);
   }
 
   /// Runs *f* on the server's thread. Dropped if the server ends before.

@@ -6,6 +6,7 @@
 // Internal to server and upstreams, since Boost takes long to compile.
 
 #include "gateway/http/message.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/beast/http/basic_parser.hpp>
 #include <boost/beast/http/error.hpp>
@@ -17,15 +18,6 @@
 #include <string_view>
 
 namespace coppice::http {
-
-/// Returns *x* in lower case.
-inline std::string lowered(std::string_view x) {
-  std::string result{x};
-  for (auto& c : result)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-  return result;
-}
 
 /// Collects what Beast's parser finds in a message, in the types of the
 /// gateway. Fields after a chunked body are dropped: all decisions are made
@@ -79,7 +71,7 @@ private:
     std::string_view key{name.data(), name.size()};
     std::string_view text{value.data(), value.size()};
     if constexpr (IsRequest)
-      headers.emplace_back(lowered(key), text);
+      headers.emplace_back(to_lower(key), text);
     else
       headers.emplace_back(key, text);
   }

@@ -95,6 +95,17 @@ public:
                    });
   }
 
+  bool is_from_owner() override {
+    auto x = to_.lock();
+    return x && x->is_from_owner();
+  }
+
+  void guard(std::function<bool()> is_allowed) override {
+    post([n = number_, f = std::move(is_allowed)](connection& to) mutable {
+      to.guard(n, std::move(f));
+    });
+  }
+
   void run_at_server(std::function<void()> f) override {
     asio::post(core_->io, std::move(f));
   }

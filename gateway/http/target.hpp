@@ -30,7 +30,7 @@ result<target> parse_target(std::string_view text);
 
 /// Decodes `%XX` in *text*, and `+` as a space if *plus* is set.
 /// @returns `invalid_argument` as `parse_target` does.
-result<std::string> percent_decode(std::string_view text, bool plus);
+result<std::string> decode_component(std::string_view text, bool plus);
 
 /// Splits a path into its segments, without decoding.
 std::vector<std::string_view> split_path(std::string_view path);

@@ -5,6 +5,7 @@
 
 #include "gateway/upstream/head_rules.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fmt/core.h>
 
@@ -54,7 +55,7 @@ void add_text_field(std::string& out, const char* name, std::string_view text) {
   for (auto c : std::string_view{safe}.substr(0, max_logged_bytes)) {
     auto byte = static_cast<unsigned char>(c);
     if (byte < 0x20 || byte > 0x7E || c == '"' || c == '\\')
-      out += fmt::format("%{:02X}", byte);
+      out += percent_encode({&c, 1});
     else
       out += c;
   }

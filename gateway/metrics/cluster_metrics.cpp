@@ -187,7 +187,7 @@ struct product_series {
   bool more_wait = false;
   uint64_t running = 0;
   uint64_t failed_lately = 0;
-  /// Totals for the product; null if the managers are too old to report them.
+  /// Totals for the product; null if the reply has none.
   const proto::CountsReply::Product* whole = nullptr;
 };
 
@@ -254,8 +254,7 @@ size_t add_tasks(metrics_page& out, const proto::CountsReply& counts,
              "How long the oldest task has waited for a worker; 0 if none"
              " waits.",
              [](auto& x) { return seconds_of(x.whole->longest_wait_ms()); });
-  if (counts.has_totals())
-    add_totals(out, xs);
+  add_totals(out, xs);
   if (counts.has_lost())
     add_lost_time(out, counts.lost());
   return left_out;

@@ -3,11 +3,14 @@
 
 #include "gateway/upstream/head_rules.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <unistd.h>
 
 #include <algorithm>
 #include <array>
 #include <stdexcept>
+#include <utility>
 
 namespace coppice::forward {
 
@@ -17,10 +20,6 @@ constexpr std::string_view prefix = "/s/";
 
 /// Size of a generated id, before it is encoded.
 constexpr size_t id_bytes = 16;
-
-char lower(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-}
 
 bool is_name(std::string_view x) {
   return !x.empty() && x.size() <= 64
@@ -92,19 +91,11 @@ void add_framing(std::string& out, const http::request& x, const next_hop& to) {
 std::string_view path_of(std::string_view text) {
   for (std::string_view scheme : {"http://", "https://"})
     if (text.size() >= scheme.size()
-        && is_same_name(text.substr(0, scheme.size()), scheme)) {
+        && equals_ignoring_case(text.substr(0, scheme.size()), scheme)) {
       auto path = text.find('/', scheme.size());
       return path == std::string_view::npos ? "/" : text.substr(path);
     }
   return text;
-}
-
-std::string_view trimmed(std::string_view x) {
-  while (!x.empty() && (x.front() == ' ' || x.front() == '\t'))
-    x.remove_prefix(1);
-  while (!x.empty() && (x.back() == ' ' || x.back() == '\t'))
-    x.remove_suffix(1);
-  return x;
 }
 
 bool wants_websocket(const http::request& x) {
@@ -135,12 +126,6 @@ result<service_target> parse_service_target(std::string_view target) {
   return x;
 }
 
-bool is_same_name(std::string_view x, std::string_view y) {
-  return x.size() == y.size()
-         && std::equal(x.begin(), x.end(), y.begin(),
-                       [](char a, char b) { return lower(a) == lower(b); });
-}
-
 bool is_hop_by_hop(std::string_view name) {
   constexpr std::array<std::string_view, 9> names{"connection",
                                                   "keep-alive",
@@ -157,7 +142,7 @@ bool is_hop_by_hop(std::string_view name) {
 bool is_listed(std::string_view list, std::string_view name) {
   while (!list.empty()) {
     auto end = list.find(',');
-    if (is_same_name(trimmed(list.substr(0, end)), name))
+    if (equals_ignoring_case(trim(list.substr(0, end), space_or_tab), name))
       return true;
     list = end == std::string_view::npos ? std::string_view{}
                                          : list.substr(end + 1);
@@ -180,10 +165,9 @@ result<std::string> client_id(const http::header_list& xs) {
 }
 
 std::string make_id() {
-  constexpr char digits[] = "0123456789abcdef";
   // Ids name answers, so nobody may guess one. Random bytes are fetched in
   // bulk, since the system call takes longer than everything else here.
-  thread_local std::array<unsigned char, 256> lots;
+  thread_local std::array<char, 256> lots;
   thread_local size_t used = lots.size();
   if (used == lots.size()) {
     if (::getentropy(lots.data(), lots.size()) != 0)
@@ -191,13 +175,8 @@ std::string make_id() {
         "the operating system cannot provide random numbers"};
     used = 0;
   }
-  std::string id;
-  id.reserve(2 * id_bytes);
-  for (auto end = used + id_bytes; used < end; ++used) {
-    id += digits[lots[used] >> 4];
-    id += digits[lots[used] & 0xF];
-  }
-  return id;
+  auto* bytes = lots.data() + std::exchange(used, used + id_bytes);
+  return to_hex({bytes, id_bytes});
 }
 
 std::string render_forwarded(const http::request& x, const next_hop& to) {

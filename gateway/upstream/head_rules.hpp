@@ -52,18 +52,12 @@ struct service_target {
 /// Removes scheme and host from a target that is a full URL.
 std::string_view path_of(std::string_view target);
 
-/// Removes blanks and tabs at both ends.
-std::string_view trimmed(std::string_view x);
-
 /// Returns whether *target* is below `/s/`, even if it is a full URL.
 bool is_service_target(std::string_view target);
 
 /// Parses a target below `/s/`.
 /// @returns `invalid_argument` if it names no service.
 result<service_target> parse_service_target(std::string_view target);
-
-/// Compares names of headers, which ignore case.
-bool is_same_name(std::string_view x, std::string_view y);
 
 /// Returns whether *name*, in lower case, is for one connection only.
 bool is_hop_by_hop(std::string_view name);

@@ -12,11 +12,13 @@
 namespace coppice::forward {
 
 upstreams::upstreams(std::shared_ptr<boost::asio::io_context> io,
-                     upstream_limits limits, tls::keyring_ptr keys)
+                     upstream_limits limits, tls::keyring_ptr keys,
+                     bool checks_accounts)
   : core_(std::make_shared<core>()) {
   core_->io = std::move(io);
   core_->limits = limits;
   core_->keys = std::move(keys);
+  core_->checks_accounts = checks_accounts;
 }
 
 upstreams::~upstreams() {

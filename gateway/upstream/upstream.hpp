@@ -131,8 +131,10 @@ public:
   struct core;
 
   /// @param keys For TLS to the listeners of nodes; null for none.
+  /// @param checks_accounts See `forwarder_options`.
   upstreams(std::shared_ptr<boost::asio::io_context> io,
-            upstream_limits limits = {}, tls::keyring_ptr keys = nullptr);
+            upstream_limits limits = {}, tls::keyring_ptr keys = nullptr,
+            bool checks_accounts = false);
 
   ~upstreams();
 

@@ -5,6 +5,7 @@
 
 #include "gateway/upstream/head_rules.hpp"
 #include "runtime/os/keep_alive.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -30,11 +31,11 @@ delivered take_head(http::header_list& from) {
   delivered x;
   std::string connection;
   for (auto& [key, value] : from)
-    if (is_same_name(key, "connection"))
+    if (equals_ignoring_case(key, "connection"))
       connection.append(",").append(value);
   x.head.headers.reserve(from.size());
   for (auto& field : from) {
-    auto name = http::lowered(field.first);
+    auto name = to_lower(field.first);
     if (name == refused_header)
       x.refused = field.second;
     if (name == "content-length" || name.starts_with(own_prefix)
@@ -46,7 +47,7 @@ delivered take_head(http::header_list& from) {
     constexpr std::string_view events = "text/event-stream";
     std::string_view value = field.second;
     if (name == "content-type"
-        && is_same_name(value.substr(0, events.size()), events))
+        && equals_ignoring_case(value.substr(0, events.size()), events))
       x.head.endless = true;
     x.head.headers.push_back(std::move(field));
   }

@@ -36,6 +36,7 @@ struct upstreams::core {
   std::shared_ptr<boost::asio::io_context> io;
   upstream_limits limits;
   tls::keyring_ptr keys;
+  bool checks_accounts = false;
   std::unordered_set<std::shared_ptr<upstream_link>> all;
   std::chrono::steady_clock::time_point next_sweep{};
   /// By address.

@@ -5,13 +5,14 @@
 
 #include "gateway/http/wire.hpp"
 #include "gateway/upstream/upstream_link.hpp"
+#include "runtime/os/peer_account.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/write.hpp>
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace coppice::forward {
 
@@ -39,12 +40,10 @@ host_and_port split_host_and_port(const std::string& x) {
 std::optional<tcp::endpoint> as_endpoint(const host_and_port& x) {
   boost::system::error_code code;
   auto host = asio::ip::make_address(x.host, code);
-  uint16_t port = 0;
-  auto end = x.port.data() + x.port.size();
-  auto parsed = std::from_chars(x.port.data(), end, port);
-  if (code || parsed.ec != std::errc{} || parsed.ptr != end)
+  auto port = parse_number<uint16_t>(x.port);
+  if (code || !port)
     return std::nullopt;
-  return tcp::endpoint{host, port};
+  return tcp::endpoint{host, *port};
 }
 
 } // namespace
@@ -103,6 +102,9 @@ void upstream_link::on_connected(error_code code) {
                          });
     return;
   }
+  if (what_.to_listener && core_->checks_accounts)
+    if (auto okay = check_dialled_account(socket_.native_handle()); !okay)
+      return fail(delivery_end::not_connected, okay.error().message);
   read();
   write();
 }

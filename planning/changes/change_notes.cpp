@@ -60,7 +60,7 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
   if (is_running && !request.now()
       && changes_option(request.change(), "output"))
     out.emplace_back(
-      "the running attempt still stores the old outputs; for a day after it "
+      "the running attempt still stores the old outputs; after it "
       "succeeds, 'coppice get' with --attempt=last can fetch its other files");
   if (changes_option(request.change(), "command")
       && !changes_option(request.change(), "script")

@@ -6,7 +6,9 @@
 #include "planning/changes/change_notes.hpp"
 #include "planning/changes/change_target.hpp"
 #include "planning/job_ends.hpp"
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
@@ -19,7 +21,6 @@
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/time_util.h>
 
@@ -66,12 +67,6 @@ std::string why_not_allowed(const table_view& view,
     return "is not waiting, so its start time cannot be changed";
   if (request.now() && !x.spec.has_exec())
     return "is not a command, so --now cannot restart it";
-  if (request.now() && has("resume") && !has("input")
-      && row.state() == proto::LEASED && !resumes(x.spec.exec())
-      && get_format(view) < lasting_changes_format)
-    return "runs without --resume, so a restart would lose its files; fetch "
-           "them with 'coppice get "
-           + to_string(x.id) + " --attempt=last', and add them with --input";
   if (request.retry() && !get_task(view, x.id))
     return "has not started yet";
   return {};
@@ -150,11 +145,9 @@ public:
   /// @returns The new spec of the task.
   result<proto::TaskSpec> add_named(const change_target& x,
                                     const proto::ChangeRequest& request) {
-    auto filled
-      = with_run_values(view_, x, request.change(), terms_.max_payload);
-    if (!filled)
-      return filled.error();
-    auto own = change_for(view_, x, filled.value());
+    auto filled = COPPICE_TRY(
+      with_run_values(view_, x, request.change(), terms_.max_payload));
+    auto own = change_for(view_, x, filled);
     auto after = changed_spec(x, own);
     if (!after)
       return after;
@@ -172,7 +165,7 @@ public:
     auto done
       = x.row.in_run() ? set_for_job_starts(x, request.change(), item) : ok();
     if (done)
-      done = add_parts(x, filled.value());
+      done = add_parts(x, filled);
     return done ? after : done.error();
   }
 
@@ -214,8 +207,17 @@ private:
       return;
     describe_spec(after, *item.mutable_task());
     item.mutable_task()->set_spec(after.SerializeAsString());
-    item.set_needs_restart(!std::ranges::all_of(
-      changed_options(change, x.spec, after), applies_at_once));
+    auto keys = changed_options(change, x.spec, after);
+    // With new excludes, the next attempt can use a folder that did not fit
+    // into the store.
+    item.set_needs_restart(
+      !std::ranges::all_of(keys, applies_at_once)
+      || (x.row.state() != proto::LEASED
+          && std::ranges::count(keys, std::string{"exclude"}) > 0));
+    item.set_keeps_key(
+      std::ranges::none_of(keys, changes_reuse_key)
+      && !(runs_mpi(after.exec())
+           && std::ranges::contains(keys, std::string{"cpus"})));
     item.set_changes_outputs(!std::ranges::equal(
       x.spec.exec().files().outputs(), after.exec().files().outputs()));
   }
@@ -240,8 +242,7 @@ private:
     auto parts = parts_of(x.id, x.row);
     if (!x.row.job().flow()) {
       for (auto& id : get_listed(view_, task_list::changed_pieces, parts))
-        if (auto done = add_part(id, change); !done)
-          return done;
+        COPPICE_TRY(add_part(id, change));
       return ok();
     }
     if (!changes_option(change, "priority"))
@@ -253,8 +254,7 @@ private:
       if (auto job = get_task(view_, parts.at(i));
           job && has_specs_to_update(parts.at(i), *job)
           && job->priority() == x.spec.priority())
-        if (auto done = add_part(parts.at(i), priority); !done)
-          return done;
+        COPPICE_TRY(add_part(parts.at(i), priority));
     return ok();
   }
 
@@ -301,6 +301,8 @@ find_target_if_allowed(const table_view& view,
     return *why;
   if (auto why = why_not_allowed(view, request, x.value()); !why.empty())
     return error{ec::conflict, "task " + request.id() + ' ' + why};
+  if (has_omitted_values(x.value().spec))
+    return omitted_values_error(request.id());
   auto okay = check_change(request.change(), x.value().spec);
   if (okay)
     okay = check_stored(request.change().values());
@@ -325,20 +327,16 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
     return out;
   }
   pin_start_time(*x.mutable_change()->mutable_values(), terms.date_ms);
-  auto target = find_target_if_allowed(view, x);
-  if (!target)
-    return target.error();
-  auto& task = target.value();
+  auto task = COPPICE_TRY(find_target_if_allowed(view, x));
   auto& keys = x.change().options();
   // All changes take effect immediately, so a restart would only lose work.
   if (!keys.empty() && std::ranges::all_of(keys, applies_at_once))
     x.clear_now();
   auto& command = *out.command.mutable_change();
-  auto after = change_builder{view, terms, command}.add_named(task, x);
-  if (!after)
-    return after.error();
+  auto after
+    = COPPICE_TRY(change_builder{view, terms, command}.add_named(task, x));
   // A script and a command with --resume cannot read each other's checkpoints.
-  if (resumes(task.spec.exec()) != resumes(after.value().exec()) && !x.fresh()
+  if (resumes(task.spec.exec()) != resumes(after.exec()) && !x.fresh()
       && get_checkpoint(view, task.id))
     return error{
       ec::conflict,
@@ -352,7 +350,7 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
   command.set_fresh(x.fresh());
   out.reply.set_id(to_string(task.id));
   out.reply.set_what(command.items(0).what());
-  for (auto& note : change_notes(view, x, task, after.value()))
+  for (auto& note : change_notes(view, x, task, after))
     out.reply.add_notes(std::move(note));
   if (out.reply.what().empty() && task.has_spec && !x.now() && !x.retry())
     out.command.clear_change();
@@ -362,10 +360,7 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
 
 result<input_change> find_input_change(const table_view& view,
                                        const proto::ChangeRequest& x) {
-  auto target = find_target_if_allowed(view, x);
-  if (!target)
-    return target.error();
-  auto& task = target.value();
+  auto task = COPPICE_TRY(find_target_if_allowed(view, x));
   input_change out{task.spec.exec().files(), {}, {}};
   apply_change(x.change(), task.spec);
   out.after = task.spec.exec().files();

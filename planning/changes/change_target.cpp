@@ -33,7 +33,7 @@ result<change_target> with_definition(const table_view& view, change_target x) {
   x.spec = job.flow().empty() ? job.task() : job.options();
   if (!job.flow().empty())
     x.spec.mutable_flow();
-  else if (is_split(job))
+  else if (is_split(job) && x.spec.split().stored_items().empty())
     x.spec.mutable_split()->add_items("1"); // Placeholder until the job starts.
   for (auto& change : changes_of_job(view, run, x.id))
     apply_change(change, x.spec);
@@ -59,6 +59,11 @@ result<change_target> find_without_row(const table_view& view,
     return error{ec::conflict, "job " + to_string(piece->job)
                                  + " has not begun; change all its pieces, or "
                                    "change this one later"};
+  if (piece->job_row.job().has_turns())
+    return error{ec::conflict,
+                 "task " + to_string(id)
+                   + " has not been queued yet; change all pieces "
+                     "of its job, or change this one later"};
   out.row.set_parent(piece->job.sequence);
   out.round = piece->job_row.round();
   out.spec = split_spec{std::move(*job)}.piece(piece->number);

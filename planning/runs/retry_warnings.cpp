@@ -6,12 +6,12 @@
 #include "planning/changes/change_target.hpp"
 #include "runtime/flow/flow_plan.hpp"
 #include "runtime/spec/spec_change.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/trigger/run_renewal.hpp"
 #include "storage/rows/failure_copies.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -50,10 +50,10 @@ std::string lost_changes_warning(const std::string& job) {
 class definition_comparison {
 public:
   definition_comparison(const table_view& view, const proto::FlowRun& latest,
-                        bool keeps_progress)
+                        const proto::RetryCommand& command)
     : view_(view),
       latest_(latest),
-      keeps_progress_(keeps_progress) {}
+      command_(command) {}
 
   /// @param path The name of the run as users write it, such as RUN/JOB.
   void add_run(const task_id& id, const std::string& path,
@@ -103,9 +103,14 @@ private:
       warnings_.push_back(lost_changes_warning(job.path));
     auto can_keep
       = old.split() == now.split() && has_same_shape(before, now.task());
-    if (can_keep && (keeps_progress_ || may_keep_progress(before, now.task())))
+    auto is_kept
+      = command_.keeps_progress()
+        || std::ranges::binary_search(command_.kept_jobs(), job.id.sequence);
+    // With `reuse`, other rows leave the checkpoints of the same pieces alone.
+    if (can_keep ? is_kept || may_keep_progress(before, now.task())
+                 : now.task().reuse() && row.has_job())
       return;
-    if (auto loss = describe_loss(job, row); !loss.empty())
+    if (auto loss = describe_loss(job, row, before); !loss.empty())
       warnings_.push_back(
         job.path + " starts from scratch, because its definition has changed"
         + loss
@@ -116,22 +121,21 @@ private:
     return google::protobuf::util::MessageDifferencer::Equals(x, y);
   }
 
-  /// Returns the part of a warning that describes the progress that a job would
-  /// lose; empty if the job has none.
-  std::string describe_loss(const named_job& job,
-                            const proto::TaskRow& row) const {
+  /// Returns the part of a warning that describes the checkpoints that a job
+  /// would lose; empty if the job has none.
+  std::string describe_loss(const named_job& job, const proto::TaskRow& row,
+                            const proto::TaskSpec& spec) const {
     if (auto head = get_checkpoint(view_, job.id))
       return "; to fetch its old checkpoint: coppice get " + job.path
              + " --checkpoint --attempt " + std::to_string(head->attempt());
-    if (row.job().begun() == 0)
-      return {};
-    return "; all its pieces run again, of which "
-           + std::to_string(row.job().succeeded()) + " had succeeded";
+    return row.job().begun() > 0 && resumes(spec.exec())
+             ? "; its pieces lose their checkpoints"
+             : "";
   }
 
   const table_view& view_;
   const proto::FlowRun& latest_;
-  bool keeps_progress_;
+  const proto::RetryCommand& command_;
   std::vector<std::string> warnings_;
 };
 
@@ -141,7 +145,7 @@ std::vector<std::string> warn_of_new_definition(const table_view& view,
   proto::TaskSpec spec;
   if (x.spec().empty() || !parse_message(spec, x.spec()))
     return {};
-  definition_comparison comparison{view, spec.flow(), x.keeps_progress()};
+  definition_comparison comparison{view, spec.flow(), x};
   comparison.add_run(run, to_string(run), spec.flow().flow());
   return comparison.warnings();
 }
@@ -183,15 +187,28 @@ std::vector<std::string> warn_of_rerun_jobs(const table_view& view,
   return out;
 }
 
+/// Returns a warning if `apply` cannot have corrected the files of a run.
+std::string warn_of_own_files(const table_view& view, const task_id& run) {
+  auto row = get_task(view, run);
+  auto spec
+    = row && row->job().flow() ? spec_reader{}.read(view, run) : std::nullopt;
+  if (!spec || !(spec->flow().is_from_file() || spec->flow().has_replaced()))
+    return {};
+  return to_string(run) + " keeps the files that 'flow start' has sent; to use "
+         + "corrected ones, start a new run";
+}
+
 } // namespace
 
 std::string warn_of_retry(const table_view& view,
                           const proto::RetryCommand& x) {
-  if (x.ids().empty() || get_format(view) < changes_format)
+  if (x.ids().empty())
     return {};
   auto run = to_attempt_key(x.ids(0), 0).task;
   auto all = warn_of_new_definition(view, run, x);
   for (auto& text : warn_of_rerun_jobs(view, run, x))
+    all.push_back(std::move(text));
+  if (auto text = warn_of_own_files(view, run); !text.empty())
     all.push_back(std::move(text));
   for (auto& id : x.ids())
     if (auto text = warn_of_failure_copy(view, to_attempt_key(id, 0).task);

@@ -3,13 +3,13 @@
 
 #include "planning/runs/run_planner.hpp"
 
-#include "planning/runs/run_retries.hpp"
+#include "planning/runs/job_digests.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/kind_table.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
-#include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -27,29 +27,9 @@ constexpr size_t max_jobs_per_visit = 200;
 /// keep read transactions short.
 constexpr batch_limit max_work{10'000, size_t{1} << 20};
 
-job_record to_record(const std::optional<proto::TaskRow>& x) {
-  return x ? job_record{x->state(), x->reason(), x->round(), x->wish()}
-           : job_record{};
-}
-
 run_record to_record(const proto::TaskRow& x) {
   return {x.attempt(), x.job().anew(), x.job().only(), x.cancel_requested(),
           x.job().cancel_now()};
-}
-
-bool holds_jobs(const proto::TaskRow& row) {
-  return row.paused() || holds_parts_back(row);
-}
-
-/// Returns whether any run that contains the task holds its jobs.
-bool has_held_ancestor(const table_view& view, task_id id, proto::TaskRow row) {
-  while (auto above = get_parent(view, id, row)) {
-    if (holds_jobs(*above))
-      return true;
-    id = job_of(id, row);
-    row = std::move(*above);
-  }
-  return false;
 }
 
 proto::FinishCommand::Item make_too_late_end(const run_proposals& of) {
@@ -64,6 +44,7 @@ proto::FinishCommand::Item make_too_late_end(const run_proposals& of) {
 run_planner::run_planner(const run_limits& limits)
   : limits_(limits),
     makers_(limits.max_payload_bytes),
+    pieces_(limits.batch, limits.waiting_pieces),
     turns_(limits.batch, limits.window),
     ends_(limits.batch, limits.window) {
   // nop
@@ -82,6 +63,7 @@ void run_planner::begin(const table_view& view) {
 }
 
 void run_planner::changed(const task_id& run, uint64_t job) {
+  pieces_.enqueue({run.product, run.binding, job});
   auto& x = runs_[run];
   if (job == 0) {
     x.graph.reset();
@@ -92,10 +74,17 @@ void run_planner::changed(const task_id& run, uint64_t job) {
   enqueue(run, x);
 }
 
+void run_planner::changed(const proto::RunNews& x) {
+  auto run = to_attempt_key(x.run(), 0).task;
+  if (x.pieces().empty())
+    return changed(run, x.job());
+  pieces_.changed(run, {run.product, run.binding, x.job()},
+                  {x.pieces().data(), static_cast<size_t>(x.pieces_size())});
+}
+
 run_plan run_planner::next(const table_view& view) {
   run_plan out;
   work_ = {};
-  records_waits_ = get_format(view) >= scripts_format;
   for (auto n = limits_.batch.items;
        n > 0 && !postponed_.empty() && !ends_.is_full(); --n) {
     if (auto run = runs_.find(postponed_.back()); run != runs_.end())
@@ -119,6 +108,8 @@ run_plan run_planner::next(const table_view& view) {
         step_aside(*id, run);
     }
   }
+  if (!view.failure())
+    out.unreadable = pieces_.next(view, out.pieces);
   out.queries = foreign_.take_queries(view);
   out.turns = turns_.take(out.turns_size);
   for (auto& x : ends_.take(out.ends_size)) {
@@ -146,10 +137,11 @@ run_planner::turns_answered(const std::vector<job_turn>& turns,
       continue;
     }
     auto& why = (item++)->error();
-    auto code = static_cast<ec>(why.code());
+    auto code = code_of(why);
     if (why.code() == 0) {
-      // `overdue` checks whether such a job starts in time.
-      if (x.turn.always())
+      // `overdue` checks whether a job that always runs starts in time, and the
+      // jobs in `each` change while their followers wait.
+      if (x.turn.always() || x.turn.has_notes())
         changed(x.run, job_of_turn(x));
     } else if (code == ec::invalid_argument && !x.spec.empty()) {
       job_turn failure{x.run, x.turn, {}};
@@ -166,14 +158,12 @@ run_planner::turns_answered(const std::vector<job_turn>& turns,
 std::vector<task_id> run_planner::overdue(const table_view& view,
                                           const group_time& now) {
   std::vector<task_id> out;
-  records_waits_ = get_format(view) >= scripts_format;
   for (auto& [id, run] : runs_) {
     if (!run.graph)
       continue;
     check_wait(view, id, run, now);
     auto& row = run.row;
-    if (run.is_held || row.job().queued_ms() != 0
-        || (records_waits_ && !has_places(id, run)))
+    if (run.is_held || row.job().queued_ms() != 0 || !has_places(id, run))
       continue;
     if (run.timeout_ms > 0 && !row.cancel_requested()
         && now.state_ms - row.first_leased_ms() >= run.timeout_ms)
@@ -198,7 +188,8 @@ std::vector<task_id> run_planner::overdue(const table_view& view,
 bool run_planner::has_more() const {
   return turns_.has_batch() || ends_.has_batch()
          || (!waiting_.empty() && !turns_.is_full())
-         || (!postponed_.empty() && !ends_.is_full()) || foreign_.has_query();
+         || (!postponed_.empty() && !ends_.is_full()) || foreign_.has_query()
+         || pieces_.has_more();
 }
 
 bool run_planner::has_room() const {
@@ -234,6 +225,22 @@ std::vector<run_graph::rule> run_planner::rules_of(const task_id& id,
   return {};
 }
 
+job_record run_planner::read_job(const table_view& view, const task_id& id,
+                                 const proto::TaskRow& row) {
+  if (row.job().has_turns())
+    pieces_.changed(job_of(id, row), id);
+  job_record out{row.state(), row.reason(), row.round(), row.wish()};
+  // See `piece_rules::is_abandoned`.
+  if (row.state() == proto::SKIPPED && row.reason() == proto::RETRY_REQUESTED
+      && row.wish() == proto::NO_WISH)
+    out.wish = proto::GO_ON;
+  out.pieces_round = row.notes().pieces_round();
+  out.is_compared = !row.notes().last_end().empty();
+  if (out.is_compared)
+    out.same_since = round_of_outcome(view, id, row);
+  return out;
+}
+
 void run_planner::load(const table_view& view, const task_id& id,
                        live_run& run) {
   auto maker = makers_.get(view, id, work_.bytes);
@@ -250,8 +257,7 @@ void run_planner::load(const table_view& view, const task_id& id,
   for_each_task(view, run.jobs.before(), id.product, [&](auto& job, auto& row) {
     if (run.fault || !run.jobs.contains(job))
       return false;
-    records[job.sequence - run.jobs.first.sequence]
-      = to_record(std::optional{row});
+    records[job.sequence - run.jobs.first.sequence] = read_job(view, job, row);
     return true;
   });
   run.graph->begin(to_record(run.row), std::move(records));
@@ -283,12 +289,18 @@ void run_planner::refresh(const table_view& view, const task_id& id,
     run.graph.reset();
     makers_.erase(id);
   }
-  run.is_held = holds_jobs(run.row) || has_held_ancestor(view, id, run.row);
+  run.is_held = are_parts_held(view, id, run.row);
   if (!run.graph)
     return load(view, id, run);
-  for (auto place : std::exchange(run.touched, {}))
-    if (place < run.graph->size())
-      run.graph->change(place, to_record(get_task(view, run.jobs.at(place))));
+  for (auto place : std::exchange(run.touched, {})) {
+    if (place >= run.graph->size())
+      continue;
+    auto job = get_task(view, run.jobs.at(place));
+    auto now = job ? read_job(view, run.jobs.at(place), *job) : job_record{};
+    // A job with piece turns reports often, and `change` repeats decisions.
+    if (now.state != proto::LEASED || now != run.graph->record(place))
+      run.graph->change(place, now);
+  }
 }
 
 void run_planner::plan(const table_view& view, const task_id& id,
@@ -309,7 +321,7 @@ void run_planner::plan(const table_view& view, const task_id& id,
     return;
   if (!take_places(view, id, run))
     return plan_wait(view, id, run, out);
-  if (run.start == start_deadline_state::late && records_waits_)
+  if (run.start == start_deadline_state::late)
     return out.late.push_back(id);
   if (run.is_held)
     return;
@@ -331,10 +343,7 @@ void run_planner::plan_turns(const table_view& view, const task_id& id,
       decided.front().skipped = proto::TOO_LATE;
     auto maker = makers_.get(view, id, work_.bytes);
     auto turn = run_proposals{view, id, run.row, *maker}.make_turn(
-      decided.front(), work_.bytes);
-    if (!turn.turn.anew() && !turn.spec.empty() && !turn.awaits_outputs)
-      turn.turn.set_anew(
-        is_outdated(view, run.jobs.at(turn.turn.job()), turn.spec));
+      *run.graph, decided.front(), work_.bytes);
     if (view.failure())
       return;
     push(std::move(turn));

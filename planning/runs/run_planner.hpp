@@ -5,6 +5,7 @@
 
 #include "planning/runs/foreign_runs.hpp"
 #include "planning/runs/job_makers.hpp"
+#include "planning/runs/piece_planner.hpp"
 #include "planning/runs/run_proposals.hpp"
 #include "proto/api.pb.h"
 #include "runtime/flow/batch_queue.hpp"
@@ -38,12 +39,16 @@ struct run_limits {
   batch_limit window{4'000, size_t{4} << 20};
   /// The option `task.max_payload`.
   size_t max_payload_bytes = size_t{1} << 20;
+  /// Maximum number of pieces of a job with piece turns that wait for a node.
+  uint32_t waiting_pieces = 1'000;
 };
 
 /// What a leader proposes for the runs of its shard.
 struct run_plan {
   /// Decisions to start or skip jobs.
   std::vector<job_turn> turns;
+  /// Decisions on pieces; see `piece_planner`.
+  std::vector<piece_batch> pieces;
   /// Runs whose jobs have all ended, or that do not start.
   proto::FinishCommand ends;
   /// The runs in *ends* that are not retried, described for the triggers that
@@ -89,6 +94,9 @@ public:
   ///            the run itself has changed.
   void changed(const task_id& run, uint64_t job);
 
+  /// Records a change that the state machine has reported.
+  void changed(const proto::RunNews& x);
+
   /// Decides on the next batch of jobs and ends.
   run_plan next(const table_view& view);
 
@@ -112,6 +120,10 @@ public:
   /// `run_if` ALWAYS. Also finds runs that missed their start deadline, and
   /// schedules proposals again that may have been lost: call `next` afterwards.
   std::vector<task_id> overdue(const table_view& view, const group_time& now);
+
+  piece_planner& pieces() {
+    return pieces_;
+  }
 
   // -- properties -------------------------------------------------------------
 
@@ -184,6 +196,10 @@ private:
   /// `run.fault` and returns none.
   std::vector<run_graph::rule> rules_of(const task_id& id,
                                         const job_maker& maker, live_run& run);
+
+  /// Returns the record of a job, and passes the job on if it has piece turns.
+  job_record read_job(const table_view& view, const task_id& id,
+                      const proto::TaskRow& row);
 
   void load(const table_view& view, const task_id& id, live_run& run);
 
@@ -265,9 +281,6 @@ private:
 
   run_limits limits_;
 
-  /// The format of the tables supports queued runs, and cancelling late ones.
-  bool records_waits_ = false;
-
   run_map runs_;
 
   /// Runs that must be planned, by product.
@@ -284,6 +297,8 @@ private:
   foreign_runs foreign_;
 
   job_makers makers_;
+
+  piece_planner pieces_;
 
   batch_queue<job_turn> turns_;
 

@@ -142,9 +142,9 @@ void run_planner::plan_wait(const table_view& view, const task_id& id,
   if (run.is_dropped) {
     step_aside(id, run);
     plan_end(view, id, run);
-  } else if (records_waits_ && run.start == start_deadline_state::late) {
+  } else if (run.start == start_deadline_state::late) {
     out.late.push_back(id);
-  } else if (records_waits_ && run.row.job().queued_ms() == 0 && !is_asking) {
+  } else if (run.row.job().queued_ms() == 0 && !is_asking) {
     auto& item = *out.queued.add_items();
     item.mutable_id()->set_product(id.product);
     item.mutable_id()->set_binding(id.binding);
@@ -201,8 +201,7 @@ void run_planner::check_wait(const table_view& view, const task_id& id,
     enqueue(id, run);
   // The proposal to mark this run as queued, or to cancel the run that it
   // replaces, may have been lost.
-  auto is_unrecorded = records_waits_ && run.row.job().queued_ms() == 0;
-  if (is_unrecorded || run.overlap == proto::OVERLAP_REPLACE)
+  if (run.row.job().queued_ms() == 0 || run.overlap == proto::OVERLAP_REPLACE)
     enqueue(id, run);
 }
 

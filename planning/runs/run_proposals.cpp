@@ -6,17 +6,19 @@
 #include "planning/changes/change_target.hpp"
 #include "planning/job_ends.hpp"
 #include "planning/runs/run_ends.hpp"
+#include "planning/runs/turn_notes.hpp"
 #include "runtime/event/failed_events.hpp"
 #include "runtime/lease/cause.hpp"
 #include "runtime/progress/result_text.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/spelling.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/cause_query.hpp"
 #include "storage/rows/change_rows.hpp"
-#include "storage/tables/formats.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -35,15 +37,29 @@ std::string error_of(const table_view& view, const task_id& id) {
   return code.empty() ? "" : ": " + code;
 }
 
+void fail_with_bad_input(auto& turn, const std::string& why) {
+  turn.set_skipped(proto::BAD_INPUT);
+  turn.mutable_error()->set_code("bad_input");
+  turn.mutable_error()->set_message(clean_utf8(why, max_job_error_bytes));
+}
+
+bool have_same_items(const proto::Split& x, const proto::Split& y) {
+  return x.count() == y.count() && x.stored_items() == y.stored_items()
+         && std::ranges::equal(x.items(), y.items());
+}
+
 } // namespace
 
 void refuse(proto::JobTurn& x, const std::string& why) {
-  x.set_skipped(proto::BAD_INPUT);
-  x.mutable_error()->set_code("bad_input");
-  x.mutable_error()->set_message(clean_utf8(why, max_job_error_bytes));
+  fail_with_bad_input(x, why);
 }
 
-job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
+void refuse(proto::PieceTurn& x, const std::string& why) {
+  fail_with_bad_input(x, why);
+}
+
+job_turn run_proposals::make_turn(const run_graph& graph, const job_decision& x,
+                                  size_t& work) const {
   job_turn out{id, {}, {}};
   auto& turn = out.turn;
   turn.set_run(id.sequence);
@@ -51,11 +67,35 @@ job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
   turn.set_job(x.job);
   turn.set_skipped(x.skipped);
   turn.set_changes(get_change_count(view));
-  if (x.skipped != proto::REASON_UNSPECIFIED)
-    return out;
+  if (x.skipped == proto::REASON_UNSPECIFIED)
+    add_spec(x, graph.rule_of(x.job).each, out, work);
+  add_notes(*this, graph, x, out);
+  if (!out.awaits_outputs)
+    complete_turn(view, out);
+  return out;
+}
+
+void run_proposals::add_spec(const job_decision& x,
+                             const std::vector<uint32_t>& each, job_turn& out,
+                             size_t& work) const {
+  auto& turn = out.turn;
   auto jobs = parts_of(id, run);
-  auto spec = maker.make(x.job, end_reader(view, jobs), work,
-                         changes_of_job(view, id, jobs.at(x.job)));
+  auto read = end_reader(view, jobs);
+  for (auto place : each)
+    if (auto row = get_task(view, jobs.at(place));
+        !row || !row->has_job() || row->job().flow()
+        || row->state() == proto::SKIPPED || row->reason() == proto::BAD_INPUT)
+      return turn.set_skipped(proto::LEFT_OUT);
+  // A retry with `--only` may have given one of them other pieces.
+  for (size_t i = 1; i < each.size(); ++i)
+    if (!have_same_items(read(each[0], false).read_split(),
+                         read(each[i], false).read_split()))
+      return refuse(turn, "each: the jobs "
+                            + in_quotes(maker.job(each[0]).name()) + " and "
+                            + in_quotes(maker.job(each[i]).name())
+                            + " have different pieces");
+  auto spec
+    = maker.make(x.job, read, work, changes_of_job(view, id, jobs.at(x.job)));
   if (!spec) {
     refuse(turn, spec.error().message);
   } else if (!spec.value()) {
@@ -68,7 +108,6 @@ job_turn run_proposals::make_turn(const job_decision& x, size_t& work) const {
     out.spec = spec.value()->SerializeAsString();
     out.awaits_outputs = awaits_outputs(*spec.value());
   }
-  return out;
 }
 
 proto::FinishCommand::Item
@@ -100,8 +139,7 @@ run_proposals::make_end(uint32_t attempts,
   if (is_flow_of_task(maker.run().flow())) {
     auto end = read(0, true);
     out.set_result(std::move(end.result));
-    if (get_format(view) >= scripts_format)
-      out.set_result_lost(std::move(end.result_lost));
+    out.set_result_lost(std::move(end.result_lost));
     return out;
   }
   auto text = maker.result_of_run(read);
@@ -166,7 +204,9 @@ run_proposals::describe(const proto::FinishCommand::Item& end) const {
   proto::RunEnd out;
   out.set_id(to_string(id));
   out.set_round(end.attempt());
-  out.set_flow(spec.flow().name());
+  // A run from a file must not pass for one of the stored flow with its name.
+  if (!spec.is_from_file())
+    out.set_flow(spec.flow().name());
   out.set_trigger(spec.trigger());
   out.set_key(maker.key());
   out.set_scheduled_ms(spec.scheduled().seconds() * 1'000);

@@ -22,13 +22,19 @@ struct job_turn {
   proto::JobTurn turn;
   /// Encoded spec; empty if the job is skipped.
   std::string spec;
-  /// The outputs of earlier jobs must still be added to the spec; see
-  /// `gather_inputs`.
+  /// The outputs of earlier jobs or the key must still be added; see
+  /// `gather_turn`.
   bool awaits_outputs = false;
+  /// For the key.
+  std::string owner{};
+  /// Number of jobs for which it reserves ids if it gets new pieces.
+  size_t later_steps = 0;
 };
 
 /// Turns *x* into a failure of the job, for a reason that no retry can fix.
 void refuse(proto::JobTurn& x, const std::string& why);
+
+void refuse(proto::PieceTurn& x, const std::string& why);
 
 /// Builds the commands to propose for the current round of a run.
 struct run_proposals {
@@ -38,7 +44,13 @@ struct run_proposals {
   const job_maker& maker;
 
   /// @param work See `job_maker::make`.
-  job_turn make_turn(const job_decision& x, size_t& work) const;
+  job_turn make_turn(const run_graph& graph, const job_decision& x,
+                     size_t& work) const;
+
+  /// Adds the spec of a job whose rule holds, or the reason why it has none.
+  /// @param each See `run_graph::rule`.
+  void add_spec(const job_decision& x, const std::vector<uint32_t>& each,
+                job_turn& out, size_t& work) const;
 
   /// Returns the command that ends the round, based on the outcomes of its
   /// jobs.

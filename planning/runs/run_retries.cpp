@@ -3,18 +3,20 @@
 
 #include "planning/runs/run_retries.hpp"
 
+#include "planning/runs/changed_jobs.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/run_renewal.hpp"
+#include "storage/query/piece_query.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
-#include <google/protobuf/util/message_differencer.h>
-
-#include <charconv>
+#include <algorithm>
 #include <map>
 #include <optional>
 #include <utility>
@@ -55,24 +57,28 @@ void set_retried_id(const task_id& id, proto::TaskRef& x) {
 /// Returns the piece that *path* names as JOB/PIECE.
 result<task_id> find_named_piece(const table_view& view, const task_id& job,
                                  const std::string& path) {
-  if (get_format(view) < lasting_changes_format)
-    return error{ec::conflict,
-                 "the cluster cannot rerun single pieces until all "
-                 "managers have been upgraded"};
   auto slash = path.find('/');
   auto row = get_task(view, job);
-  uint32_t number = 0;
-  auto* end = path.data() + path.size();
-  auto read = std::from_chars(path.data() + slash + 1, end, number);
-  if (read.ec != std::errc{} || read.ptr != end || (row && row->job().flow()))
+  auto name = path.substr(slash + 1);
+  if (row && row->job().has_turns()) {
+    if (auto piece = find_piece_by_path(view, job, *row, name))
+      return *piece;
+    return no_such_piece(to_string(job), row->state(),
+                         row->job().pieces() - row->job().begun(), name);
+  }
+  if (!row || (!row->has_job() && row->attempt() == 0))
+    return error{ec::not_found,
+                 "job " + path.substr(0, slash) + " has not started"};
+  auto number = parse_number<uint32_t>(name);
+  if (!number || row->job().flow())
     return error{ec::invalid_argument,
                  in_quotes(path)
                    + " is not JOB/PIECE; for a piece in a nested flow, use "
                      "'coppice retry --fresh' with its whole path"};
-  if (!row || !row->has_job() || number >= row->job().pieces())
+  if (!row->has_job() || *number >= row->job().pieces())
     return error{ec::not_found, "job " + path.substr(0, slash)
-                                  + " has no piece " + std::to_string(number)};
-  return parts_of(job, *row).at(number);
+                                  + " has no piece " + std::to_string(*number)};
+  return parts_of(job, *row).at(*number);
 }
 
 /// Adds the jobs and pieces that a request names.
@@ -88,18 +94,15 @@ result<> add_named_jobs(const table_view& view, const task_id& run,
   for (auto& job : request.jobs()) {
     auto names_piece
       = job.find('/') != std::string::npos && request.how() != proto::LEAVE_OUT;
-    auto place = jobs->find(names_piece ? job.substr(0, job.find('/')) : job);
-    if (!place)
-      return place.error();
+    auto place = COPPICE_TRY(
+      jobs->find(names_piece ? job.substr(0, job.find('/')) : job));
     if (!names_piece) {
-      out.add_jobs(place.value());
+      out.add_jobs(place);
       continue;
     }
     auto piece
-      = find_named_piece(view, parts_of(run, *row).at(place.value()), job);
-    if (!piece)
-      return piece.error();
-    set_retried_id(piece.value(), *out.add_pieces());
+      = COPPICE_TRY(find_named_piece(view, parts_of(run, *row).at(place), job));
+    set_retried_id(piece, *out.add_pieces());
   }
   return ok();
 }
@@ -137,12 +140,9 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
   out.set_fresh(x.fresh());
   out.set_takes_back_idle(get_format(view) >= safe_defaults_format);
   for (auto& text : x.ids()) {
-    auto id = parse_task_id(text);
-    if (!id)
-      return id.error();
-    set_retried_id(id.value(), *out.add_ids());
-    if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
-      return okay.error();
+    auto id = COPPICE_TRY(parse_task_id(text));
+    set_retried_id(id, *out.add_ids());
+    COPPICE_TRY(add_named_jobs(view, id, x, out));
   }
   return out;
 }
@@ -150,15 +150,11 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
 result<proto::RetryCommand> plan_retry(const table_view& view,
                                        const proto::RetryLatestRequest& x,
                                        size_t max_payload) {
-  auto id = parse_task_id(x.id());
-  if (!id)
-    return id.error();
-  auto old = spec_reader{}.read(view, id.value());
+  auto id = COPPICE_TRY(parse_task_id(x.id()));
+  auto old = spec_reader{}.read(view, id);
   if (!old)
-    return no_such_task(id.value());
-  auto row = find_renewable(view, id.value());
-  if (!row)
-    return row.error();
+    return no_such_task(id);
+  auto row = COPPICE_TRY(find_renewable(view, id));
   auto refuse = [&x](const std::string& why) {
     return error{ec::conflict,
                  "run " + x.id() + " cannot use the latest definition: " + why};
@@ -169,12 +165,15 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
   if (spec.value().ByteSizeLong() > max_payload)
     return refuse("it is larger than task.max_payload allows");
   proto::RetryCommand out;
-  set_retried_id(id.value(), *out.add_ids());
-  out.set_round(row.value().attempt());
+  set_retried_id(id, *out.add_ids());
+  out.set_round(row.attempt());
   out.set_keeps_progress(x.keep_progress());
   out.set_spec(spec.value().SerializeAsString());
-  if (auto okay = add_named_jobs(view, id.value(), x, out); !okay)
-    return okay.error();
+  COPPICE_TRY(add_named_jobs(view, id, x, out));
+  if (auto okay
+      = review_changed_jobs(view, x, {*old, spec.value()}, max_payload, out);
+      !okay)
+    return refuse(okay.error().message);
   return out;
 }
 
@@ -187,7 +186,8 @@ void add_origins(const table_view& view, proto::RetryReply& out) {
     if (!run)
       continue;
     auto [origin, is_new] = known.try_emplace(run->id);
-    if (auto spec = is_new ? spec_reader{}.read(view, run->id) : std::nullopt) {
+    if (auto spec = is_new ? spec_reader{}.read(view, run->id) : std::nullopt;
+        spec && !spec->flow().is_from_file()) {
       origin->second.set_run(to_string(run->id));
       origin->second.set_flow(spec->flow().flow().name());
       origin->second.set_digest(digest_of(spec->flow()));
@@ -211,12 +211,11 @@ bool has_other_work(const table_view& view, const task_id& job,
   proto::TaskSpec now;
   if (!before || !parse_message(now, spec))
     return true;
-  using google::protobuf::util::MessageDifferencer;
-  // In earlier formats, pieces keep the options with which they first waited.
-  if (now.has_split() && get_format(view) < changes_format)
-    return !MessageDifferencer::Equals(*before, now);
   auto run = find_outer_run(view, job);
-  if (run && run->row.job().keeps_progress())
+  if (run
+      && (run->row.job().keeps_progress()
+          || std::ranges::binary_search(run->row.job().kept_jobs(),
+                                        job.sequence)))
     return !has_same_shape(*before, now);
   return !may_keep_progress(std::move(*before), std::move(now));
 }

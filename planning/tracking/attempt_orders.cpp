@@ -21,12 +21,6 @@ void attempt_orders::confirm(const proto::TimeLimit& x) {
     limits_.erase(i);
 }
 
-void attempt_orders::drop_limits(const lease_book& book,
-                                 const worker_key& worker) {
-  for (auto& key : book.held_by(worker))
-    limits_.erase(key);
-}
-
 attempt_orders::delivery
 attempt_orders::delivery_of(const lease_book& book,
                             const std::vector<attempt_key>& keys) const {
@@ -69,7 +63,8 @@ std::vector<std::string> attempt_orders::explain(const lease_book& book,
                                                  const attempt_key& key) const {
   std::vector<std::string> out;
   for (auto& node : delivery_of(book, {key}).unconfirmed_nodes)
-    out.push_back("node " + node + " has not confirmed its new time limit");
+    out.push_back("node " + node
+                  + " has not confirmed its new time limit or excludes");
   auto* held = book.find(key);
   if (!held || held->stopping || !is_restarting(key))
     return out;
@@ -80,15 +75,6 @@ std::vector<std::string> attempt_orders::explain(const lease_book& book,
     out.push_back("its last checkpoint was not saved: "
                   + held->checkpoint_refused);
   return out;
-}
-
-std::set<attempt_key> attempt_orders::take_warnings(const lease_book& book) {
-  std::erase_if(warnings_, [&](auto& key) {
-    auto* held = book.find(key);
-    return !held || held->stopping || held->ended || held->is_limit_delegated
-           || held->limits.warn_signal.empty();
-  });
-  return std::exchange(warnings_, {});
 }
 
 } // namespace coppice

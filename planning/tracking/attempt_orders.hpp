@@ -10,13 +10,12 @@
 #include <map>
 #include <set>
 #include <string>
-#include <utility>
 #include <vector>
 
 namespace coppice {
 
 /// The orders that a leader repeats until they have taken effect: changed time
-/// limits, restarts for `change --now`, and warning signals on older workers.
+/// limits, and restarts for `change --now`.
 class attempt_orders {
 public:
   using time_point = std::chrono::steady_clock::time_point;
@@ -38,9 +37,6 @@ public:
   void add_limit(const proto::TimeLimit& x);
 
   void confirm(const proto::TimeLimit& x);
-
-  /// Drops the limits for a worker that cannot confirm any.
-  void drop_limits(const lease_book& book, const worker_key& worker);
 
   delivery delivery_of(const lease_book& book,
                        const std::vector<attempt_key>& keys) const;
@@ -64,14 +60,6 @@ public:
   std::vector<std::string> explain(const lease_book& book,
                                    const attempt_key& key) const;
 
-  void add_warning(const attempt_key& key) {
-    warnings_.insert(key);
-  }
-
-  /// Returns the warnings that still matter. The caller adds again those that
-  /// it cannot deliver.
-  std::set<attempt_key> take_warnings(const lease_book& book);
-
 private:
   struct sent_limit {
     proto::TimeLimit limit;
@@ -83,8 +71,6 @@ private:
 
   /// When each restart is ordered next.
   std::map<attempt_key, time_point> restarts_;
-
-  std::set<attempt_key> warnings_;
 };
 
 } // namespace coppice

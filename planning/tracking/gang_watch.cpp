@@ -3,13 +3,17 @@
 
 #include "planning/tracking/gang_watch.hpp"
 
+#include "runtime/refusal.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/rows/gang_rows.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
 
 namespace coppice {
+
+using proto::CopyRound;
 
 namespace {
 
@@ -36,13 +40,21 @@ struct gang_watch::gang_reconciler {
     if (!row.gang().has_addresses())
       return propose_launch();
     order_launch();
+    order_finish();
     order_save();
+    order_round();
+    if (auto leak = std::exchange(x.leak, std::nullopt))
+      *add_order(key.task).mutable_leak() = std::move(*leak);
   }
 
   void stop_ranks() {
+    // A rank that takes over a folder never gets ready, and ends by itself.
+    auto spares_unready
+      = row.gang().takes_over() && !row.gang().has_addresses();
     for (auto& id : ranks)
       if (auto* held = book.find({id, key.attempt});
-          held && !held->stopping && !held->ended)
+          held && !held->stopping && !held->ended
+          && !(spares_unready && x.reports[id].host().empty()))
         out.stops.push_back({id, key.attempt});
   }
 
@@ -54,8 +66,19 @@ struct gang_watch::gang_reconciler {
     assign_ref(*launch.mutable_id(), key.task);
     launch.set_attempt(key.attempt);
     launch.mutable_addresses()->set_port(x.reports[key.task].port());
-    for (auto& id : ranks)
+    for (auto& id : ranks) {
       launch.mutable_addresses()->add_hosts(x.reports[id].host());
+      if (get_format(view) >= safe_defaults_format)
+        launch.mutable_addresses()->add_host_names(x.reports[id].host_name());
+    }
+  }
+
+  void order_finish() {
+    if (!row.gang().has_own_end() || !take_turn(x.finished_at, now))
+      return;
+    for (auto& id : ranks)
+      if (id != key.task && book.find({id, key.attempt}))
+        add_order(id).set_finish(true);
   }
 
   void order_launch() {
@@ -67,7 +90,59 @@ struct gang_watch::gang_reconciler {
         *add_order(id).mutable_launch() = row.gang().addresses();
   }
 
-  /// Passes the eviction of another rank on to rank 0, which alone can save.
+  /// Returns how far a rank is in the round of rank 0.
+  CopyRound::Step step_of(const task_id& rank) {
+    auto& own = x.reports[rank].round();
+    return own.number() == x.reports[key.task].round().number()
+             ? own.step()
+             : CopyRound::WANTED;
+  }
+
+  /// Returns the step that all ranks must reach next.
+  CopyRound next_step() {
+    auto out = x.reports[key.task].round();
+    auto min_step = CopyRound::STORED;
+    for (auto& id : ranks) {
+      if (step_of(id) >= CopyRound::DONE)
+        return x.reports[id].round();
+      if (book.find({id, key.attempt}))
+        min_step = std::min(min_step, step_of(id));
+    }
+    if (min_step == CopyRound::STORED)
+      set_error(*out.mutable_failure(),
+                {ec::conflict, "a rank has ended without storing its files"});
+    // A rank forgets the round if its node restarts.
+    auto is_forgotten
+      = min_step == CopyRound::WANTED && out.step() >= CopyRound::COPYING;
+    out.set_step(out.has_failure() || is_forgotten ? CopyRound::GIVEN_UP
+                 : min_step == CopyRound::WANTED   ? CopyRound::PAUSED
+                                                   : CopyRound::COPYING);
+    return out;
+  }
+
+  void order_round() {
+    if (!x.reports[key.task].has_round())
+      return;
+    auto next = next_step();
+    if (auto bytes = next.SerializeAsString();
+        std::exchange(x.round_order, bytes) != bytes)
+      x.round_ordered_at.reset();
+    auto is_silent = [&](auto& id) {
+      return book.silence_of({id, key.attempt}).has_value();
+    };
+    if (!take_turn(x.round_ordered_at, now)
+        || (next.step() == CopyRound::PAUSED
+            && std::ranges::any_of(ranks, is_silent)))
+      return;
+    // The outcome matters only to rank 0, and to ranks that are paused.
+    for (auto& id : ranks)
+      if (step_of(id) < std::min(next.step(), CopyRound::DONE)
+          && (next.step() < CopyRound::DONE || id == key.task
+              || step_of(id) == CopyRound::PAUSED))
+        *add_order(id).mutable_round() = next;
+  }
+
+  /// Passes the eviction of another rank on to rank 0, which picks the moment.
   void order_save() {
     proto::RankOrder::Save save;
     for (auto& [id, report] : x.reports)
@@ -89,6 +164,7 @@ struct gang_watch::gang_reconciler {
     return order;
   }
 
+  const table_view& view;
   const attempt_key& key;
   watched_gang& x;
   const proto::TaskRow& row;
@@ -110,6 +186,9 @@ void gang_watch::on_report(const attempt_key& rank,
   if (!gang
       || gang->reports[rank.task].SerializeAsString() == x.SerializeAsString())
     return;
+  if (x.has_leak()
+      && x.leak().value() != gang->reports[rank.task].leak().value())
+    gang->leak = x.leak();
   gang->reports[rank.task] = x;
   on_change(rank);
 }
@@ -142,7 +221,7 @@ gang_watch::steps gang_watch::reconcile(const table_view& view,
         gangs_.erase(std::prev(i));
         continue;
       }
-      gang_reconciler{key, x, row, book, now, out}.run();
+      gang_reconciler{view, key, x, row, book, now, out}.run();
     }
     due_at_ = std::min(due_at_, x.due_at);
   }

@@ -73,13 +73,21 @@ private:
 
     time_point due_at{};
 
-    /// When the launch was last proposed, and last ordered.
+    /// When the launch was last proposed and ordered, and the end last ordered.
     std::optional<time_point> proposed_at;
     std::optional<time_point> ordered_at;
+    std::optional<time_point> finished_at;
 
     /// The reason in the last order to save. Absent: an earlier leader may have
     /// sent any.
     std::optional<proto::Reason> save_reason;
+
+    /// The last order for a round of copies, and when it was sent.
+    std::string round_order;
+    std::optional<time_point> round_ordered_at;
+
+    /// A leak of another rank that rank 0 has not been told of.
+    std::optional<proto::Vital> leak;
   };
 
   /// Finds the steps of one gang.

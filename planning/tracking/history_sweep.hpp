@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "planning/tracking/space_plan.hpp"
 #include "proto/command.pb.h"
 #include "storage/query/class_walk.hpp"
 #include "storage/query/firing_walk.hpp"
@@ -60,6 +61,12 @@ public:
   /// Starts over after a pause.
   void on_failure(time_point now);
 
+  /// Returns whether to query the store of files now, for `on_store`.
+  bool take_store_query(time_point now);
+
+  /// Starts a sweep if the space of old results is needed.
+  void on_store(const table_view& view, const store_usage_info& x, moment at);
+
 private:
   /// Adds the keys of runs that are long gone.
   /// @returns Whether there may be more.
@@ -71,7 +78,16 @@ private:
   bool add_classes(const table_view& view, moment at,
                    proto::ForgetCommand& out);
 
+  /// Adds what concerns the tasks that have stored results.
+  void add_results(const table_view& view, history_step& found, moment at,
+                   proto::ForgetCommand& out);
+
   history_limits limits_;
+  limits_by_product products_;
+  /// What the last walk has kept for its results.
+  std::map<uint32_t, task_space> kept_;
+  std::chrono::milliseconds files_grace_{0};
+  time_point store_due_at_;
   history_walk tasks_;
   firing_walk firings_;
   class_walk classes_;

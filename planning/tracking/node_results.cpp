@@ -10,8 +10,9 @@
 
 namespace coppice {
 
-std::vector<rank_result> results_of_gang(const table_view& view,
-                                         const attempt_key& gang) {
+std::vector<rank_result>
+results_of_gang(const table_view& view, const attempt_key& gang,
+                const proto::FinishCommand::Item& deciding) {
   std::vector<rank_result> out;
   auto row = get_task(view, gang.task);
   auto whole = get_attempt(view, gang.task, gang.attempt);
@@ -23,10 +24,13 @@ std::vector<rank_result> results_of_gang(const table_view& view,
     return out;
   for (auto& id : ranks_of(gang.task, *row, nodes))
     if (auto own = get_attempt(view, id, gang.attempt)) {
-      auto is_good = whole->outcome() == proto::SUCCEEDED
-                     && own->outcome() == proto::SUCCEEDED;
-      out.push_back({own->node(), id,
-                     is_good ? node_evidence::good : node_evidence::nothing});
+      auto says = node_evidence::nothing;
+      if (whole->outcome() == proto::SUCCEEDED
+          && own->outcome() == proto::SUCCEEDED)
+        says = node_evidence::good;
+      else if (own->node() == deciding.reporter())
+        says = evidence_of(deciding);
+      out.push_back({own->node(), id, says});
     }
   return out;
 }

@@ -25,9 +25,11 @@ struct rank_result {
 };
 
 /// Returns the results of all ranks once the attempt of their gang has ended. A
-/// rank's success is good only if the whole gang has succeeded.
-std::vector<rank_result> results_of_gang(const table_view& view,
-                                         const attempt_key& gang);
+/// rank's success is good only if the whole gang has succeeded, and only
+/// the end that has decided can be bad: the others may be its consequence.
+std::vector<rank_result>
+results_of_gang(const table_view& view, const attempt_key& gang,
+                const proto::FinishCommand::Item& deciding);
 
 /// Returns the attempts on *node* that can be compared with the task *failed*.
 /// @param now_ms The state time at *now*.

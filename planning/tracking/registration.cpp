@@ -71,8 +71,7 @@ proto::FinishCommand registration::take_saved_ends(lease_book& book) {
 void registration::adopt(const table_view& view, lease_book& book,
                          time_point now) {
   auto known = find_node(view, hello_.node());
-  if (!known || known->incarnation >= hello_.incarnation()
-      || get_format(view) < adoption_format)
+  if (!known || known->incarnation >= hello_.incarnation())
     return;
   for (auto& key : held_)
     if (book.hand_over(key, worker(), now)) {
@@ -86,7 +85,7 @@ proto::FinishCommand registration::choose_offers(const table_view& view,
                                                  const lease_book& book,
                                                  const cluster_info& cluster) {
   proto::FinishCommand out;
-  if (hello_.offers().empty() || get_format(view) < offers_format)
+  if (hello_.offers().empty())
     return out;
   *command_.mutable_offers() = leases_for_offers(
     view, hello_, cluster.caps, cluster.is_drained(hello_.node()));
@@ -120,7 +119,7 @@ std::vector<registration::accepted_offer>
 registration::accept_offers(const table_view& view,
                             const proto::LeaseOutcome& outcome,
                             proto::Welcome& out) {
-  out.set_takes_offers(get_format(view) >= offers_format);
+  out.set_takes_offers(true); // For 0.13.
   spec_reader specs;
   std::vector<accepted_offer> accepted;
   for (auto i = 0; i < outcome.items_size(); ++i) {
@@ -133,6 +132,7 @@ registration::accept_offers(const table_view& view,
                    : nullptr;
     if (!spec)
       continue;
+    assignment.set_takes_undeclared(get_format(view) >= safe_defaults_format);
     *out.add_accepted() = std::move(assignment);
     auto kind = get_kind(view, spec->kind()).value_or(proto::KindInfo{});
     accepted.push_back(
@@ -147,6 +147,7 @@ proto::FinishCommand registration::reconcile(const table_view& view,
                                              const lease_book& book,
                                              proto::Welcome& out) const {
   leased_attempts leased;
+  spec_reader specs;
   for (auto& lease : get_leases_of(view, hello_.node())) {
     const attempt_key key{lease.task, lease.attempt};
     leased[key] = lease.cancel_requested;
@@ -154,7 +155,7 @@ proto::FinishCommand registration::reconcile(const table_view& view,
       continue;
     add_saved(view, key, out);
     if (get_change_count(view) > 0)
-      *out.add_limits() = time_limit_of(view, lease);
+      *out.add_limits() = time_limit_of(view, lease, specs);
   }
   auto found = coppice::reconcile(held_, leased);
   proto::FinishCommand ended;

@@ -4,7 +4,7 @@
 #include "planning/tracking/silence_watch.hpp"
 
 #include "runtime/task/task_state.hpp"
-#include "storage/rows/task_tables.hpp"
+#include "storage/rows/gang_rows.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -12,6 +12,21 @@
 namespace coppice {
 
 using std::chrono::milliseconds;
+
+namespace {
+
+/// Returns the nodes on which the ranks of a gang are leased.
+std::set<std::string> nodes_of_ranks(const silence_watch::inputs& in,
+                                     const attempt_key& gang) {
+  std::set<std::string> out;
+  if (auto row = get_task(in.view, gang.task); row && is_in_gang(*row))
+    for (auto& id : ranks_of(gang.task, *row, row->gang().nodes()))
+      if (auto* held = in.book.find({id, gang.attempt}))
+        out.insert(held->worker.node);
+  return out;
+}
+
+} // namespace
 
 std::vector<attempt_key> silence_watch::review(const inputs& in) {
   next_review_
@@ -24,6 +39,7 @@ std::vector<attempt_key> silence_watch::review(const inputs& in) {
   });
   auto before = std::exchange(awaited_, {});
   std::vector<attempt_key> out;
+  std::set<task_id> asked;
   for (auto& key : in.book.silent()) {
     auto known = before.find(key);
     auto work = known != before.end()
@@ -32,10 +48,13 @@ std::vector<attempt_key> silence_watch::review(const inputs& in) {
     if (!work)
       continue;
     auto& x = awaited_[key] = weigh(in, key, *work);
-    if (x.at_most.count() <= 0)
+    if (x.at_most.count() <= 0) {
       out.push_back(key);
-    else if (x.with_capacity.count() <= 0)
+    } else if (x.with_capacity.count() <= 0
+               && asked.insert(work->task).second) {
+      x.own_nodes = nodes_of_ranks(in, {work->task, key.attempt});
       candidates_.push_back(key);
+    }
   }
   // Free capacity is scarce, so give it first to the attempts that would lose
   // the least work.
@@ -74,9 +93,11 @@ std::optional<silence_watch::capacity_query> silence_watch::query() const {
     return std::nullopt;
   capacity_query out;
   for (auto& [key, task_class] : displaced_)
-    out.classes.push_back(task_class);
-  for (auto& key : candidates_)
-    out.classes.push_back(awaited_.at(key).work.task_class);
+    out.needs.push_back({task_class});
+  for (auto& key : candidates_) {
+    auto& x = awaited_.at(key);
+    out.needs.push_back({x.work.task_class, x.own_nodes});
+  }
   for (auto& [key, x] : awaited_)
     out.silent_nodes.insert(x.node);
   return out;
@@ -103,7 +124,7 @@ silence_watch::give_up(const std::vector<attempt_key>& keys, lease_book& book) {
     book.lose_patience(
       key,
       is_long ? std::chrono::floor<std::chrono::seconds>(x.silent) : x.silent);
-    displaced_[key] = x.work.task_class;
+    displaced_[{x.work.task, key.attempt}] = x.work.task_class;
     out.push_back({key, book.find(key)->worker, proto::LEASE_EXPIRED, true});
   }
   return out;

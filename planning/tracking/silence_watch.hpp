@@ -5,6 +5,7 @@
 
 #include "planning/tracking/cluster_info.hpp"
 #include "planning/tracking/worker_sessions.hpp"
+#include "runtime/dispatch/queue_reader.hpp"
 #include "runtime/health/patience.hpp"
 #include "runtime/lease/lease_book.hpp"
 #include "storage/query/task_query.hpp"
@@ -35,9 +36,9 @@ public:
     int64_t state_ms = 0;
   };
 
-  /// Asks which tasks of these classes could start without the silent nodes.
+  /// Asks which of these tasks could start without the silent nodes.
   struct capacity_query {
-    std::vector<uint32_t> classes;
+    std::vector<restart_need> needs;
     std::set<std::string> silent_nodes;
   };
 
@@ -54,7 +55,7 @@ public:
   /// `on_capacity` has the answer.
   std::optional<capacity_query> query() const;
 
-  /// @param fits For each class of the query; empty if the query has failed.
+  /// @param fits For each task of the query; empty if the query has failed.
   /// @returns The attempts that must be given up.
   std::vector<attempt_key> on_capacity(const std::vector<bool>& fits);
 
@@ -75,6 +76,8 @@ private:
     /// Rest of the wait if another worker has capacity, and otherwise.
     std::chrono::milliseconds with_capacity{0};
     std::chrono::milliseconds at_most{0};
+    /// For a candidate; see `restart_need`.
+    std::set<std::string> own_nodes{};
   };
 
   awaited_command weigh(const inputs& in, const attempt_key& key,
@@ -85,6 +88,7 @@ private:
   std::map<attempt_key, awaited_command> awaited_;
 
   /// Attempts that are given up if another worker has the capacity for them.
+  /// One rank stands for its gang.
   std::vector<attempt_key> candidates_;
 
   /// Commands that were given up and have not started again, with their

@@ -8,7 +8,7 @@
 namespace coppice {
 
 void worker_sessions::open(const proto::Hello& x, int64_t wall_ms) {
-  sessions_[x.node()] = {x.incarnation(), x.format(), wall_ms};
+  sessions_[x.node()] = {x.incarnation(), wall_ms};
 }
 
 const worker_session* worker_sessions::heard(const worker_key& who,

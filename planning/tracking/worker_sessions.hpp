@@ -16,11 +16,11 @@ namespace coppice {
 /// A node that has said hello to this leader.
 struct worker_session {
   uint64_t incarnation = 0;
-  /// See `Hello`.
-  uint32_t format = 0;
   /// When the node was last heard from, Unix time in milliseconds.
   int64_t heard_ms = 0;
   bool is_connected = true;
+  /// See `Report`.
+  uint32_t unsent_logs = 0;
 };
 
 /// The workers of one shard, as its current leader knows them.
@@ -54,6 +54,11 @@ public:
   const worker_session* heard(const worker_key& who, int64_t wall_ms);
 
   /// @pre The node has a session.
+  void set_unsent_logs(const std::string& node, uint32_t count) {
+    sessions_.at(node).unsent_logs = count;
+  }
+
+  /// @pre The node has a session.
   worker_key disconnect(const std::string& node);
 
   /// Ends a session, so that the node must register again.
@@ -63,6 +68,11 @@ public:
   const worker_session* find(const worker_key& who) const;
 
   bool is_connected(const worker_key& who) const;
+
+  /// Does the same for any incarnation.
+  bool is_node_connected(const std::string& node) const {
+    return contains(node) && sessions_.at(node).is_connected;
+  }
 
   bool contains(const std::string& node) const {
     return sessions_.contains(node);

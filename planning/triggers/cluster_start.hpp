@@ -4,7 +4,7 @@
 #pragma once
 
 #include "proto/command.pb.h"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <optional>

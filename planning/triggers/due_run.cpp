@@ -5,6 +5,7 @@
 
 #include "planning/run_owners.hpp"
 #include "runtime/access/people.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -30,8 +31,8 @@ run_fate fate_in(const proto::Reply& reply, size_t place) {
   auto& why = items[static_cast<int>(place)].error();
   if (why.code() == 0)
     return {};
-  auto is_own = why.code() == static_cast<uint32_t>(ec::invalid_argument)
-                || why.code() == static_cast<uint32_t>(ec::forbidden);
+  auto is_own
+    = code_of(why) == ec::invalid_argument || code_of(why) == ec::forbidden;
   return {is_own ? run_fate::failed_for_good : run_fate::refused,
           why.message()};
 }
@@ -57,7 +58,7 @@ bool trigger_plan::add(due_run x) {
   return true;
 }
 
-const proto::Flow* flow_reader::operator()(const std::string& name) {
+const proto::Flow* flow_cache::operator()(const std::string& name) {
   auto known = flows_.find(name);
   if (known == flows_.end())
     known
@@ -66,7 +67,7 @@ const proto::Flow* flow_reader::operator()(const std::string& name) {
   return known->second ? &known->second->flow() : nullptr;
 }
 
-result<> make_run(const proto::Trigger& x, flow_reader& flows,
+result<> make_run(const proto::Trigger& x, flow_cache& flows,
                   const std::string& event, due_run& out) {
   auto spec = make_firing(x, out.due, std::ref(flows), event);
   if (!spec) {
@@ -80,11 +81,9 @@ result<> make_run(const proto::Trigger& x, flow_reader& flows,
   auto& run = *spec.value().mutable_flow();
   if (auto row = get_trigger(flows.view(), x.name()))
     out.owner = row->owner();
-  if (auto okay
-      = check_flow_owners(out.owner, authors_of(flows.view(), x),
-                          runs_apart(get_person(flows.view(), out.owner)));
-      !okay)
-    return okay;
+  COPPICE_TRY(
+    check_flow_owners(out.owner, authors_of(flows.view(), x),
+                      runs_apart(get_person(flows.view(), out.owner))));
   run.set_trigger(x.name());
   run.set_overlap(x.schedule().overlap());
   // The run gets the rest of `within`, but at least enough to reach a free

@@ -108,10 +108,10 @@ private:
 };
 
 /// Finds flows and caches them for its lifetime.
-class flow_reader {
+class flow_cache {
 public:
   /// @pre *view* outlives this object.
-  explicit flow_reader(const table_view& view) : view_(view) {
+  explicit flow_cache(const table_view& view) : view_(view) {
     // nop
   }
 
@@ -130,7 +130,7 @@ private:
 /// Fills in the spec and owner of a trigger's run. *out* must already have its
 /// key and due time.
 /// @param event See `make_firing`.
-result<> make_run(const proto::Trigger& x, flow_reader& flows,
+result<> make_run(const proto::Trigger& x, flow_cache& flows,
                   const std::string& event, due_run& out);
 
 /// Returns the row for a run in the history of its trigger.

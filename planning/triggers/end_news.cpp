@@ -9,7 +9,6 @@
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <set>
 
@@ -131,10 +130,8 @@ plan_end_news(const table_view& view, const proto::EndedRequest& x,
                            [&](auto& y) { return is_awaited(y.name()); });
       continue;
     }
-    if (get_format(view) >= index_format)
-      add_skipped_firing(run, out.last_runs);
-    if (get_format(view) >= causes_format)
-      add_last_runs(run, out.last_runs);
+    add_skipped_firing(run, out.last_runs);
+    add_last_runs(run, out.last_runs);
     if (run.state() == proto::SKIPPED)
       continue; // It never started.
     for (auto& of : std::set{run.flow(), run.trigger()})

@@ -7,6 +7,7 @@
 #include "runtime/event/event_data.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/members/event_scope.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -60,7 +61,8 @@ choose(const proto::Schedule& rules, const firing_place& here,
 
 /// Returns whether a trigger takes an event that it waits for. While it is
 /// paused, it takes only emitted events: the cluster's own would be stale by
-/// the time of the resume, and a full backlog could not refuse them.
+/// the time of the resume, and a full backlog could not refuse them. It takes
+/// none while its owner is revoked.
 bool takes_event(const table_view& view, const proto::DefinitionRow& row,
                  const proto::PersonRow& owner, const proto::Event& x) {
   const auto& name
@@ -68,8 +70,7 @@ bool takes_event(const table_view& view, const proto::DefinitionRow& row,
   if (!may_start(x, product_of_flow(name), owner))
     return false;
   return !row.paused()
-         || (check_own_event(x.name())
-             && !(owner.is_member() && owner.is_revoked())
+         || (check_own_event(x.name()) && !is_locked_out(view, row.owner())
              && get_format(view) >= safe_defaults_format);
 }
 
@@ -131,7 +132,7 @@ bool event_planner::predates(const proto::Event& x,
   if (since == cluster_since_.end()
       || x.name().starts_with(repeated_event_prefix))
     return false;
-  auto number = std::strtoull(x.key().c_str(), nullptr, 10);
+  auto number = static_cast<uint64_t>(leading_c_integer(x.key()));
   return number != 0 && number <= since->second;
 }
 
@@ -166,10 +167,9 @@ void event_planner::next(const table_view& view, firing_desk& desk, int64_t now,
   }
   for (auto& trigger : planned)
     schedule(trigger, queues_.at(trigger), now);
-  if (get_format(view) >= backlog_format)
-    for (auto& [trigger, queue] : queues_)
-      if (!queue.fresh().empty())
-        queue.set_aside(view, desk);
+  for (auto& [trigger, queue] : queues_)
+    if (!queue.fresh().empty())
+      queue.set_aside(view, desk);
 }
 
 void event_planner::fill_queues(const table_view& view, firing_desk& desk,

@@ -15,7 +15,6 @@
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -62,7 +61,7 @@ struct event_queue::turn {
   firing_desk& desk;
   trigger_plan& out;
   int64_t now;
-  flow_reader flows;
+  flow_cache flows;
   /// After a refusal, only one run is sent, to test whether starts work again.
   bool is_probe;
   /// Absent if the trigger was removed.
@@ -106,7 +105,7 @@ void event_queue::set_aside(const table_view& view, firing_desk& desk) {
 void event_queue::plan(const table_view& view, firing_desk& desk, int64_t now,
                        trigger_plan& out) {
   turn x{
-    view, desk, out, now, flow_reader{view}, std::exchange(is_stuck_, false)};
+    view, desk, out, now, flow_cache{view}, std::exchange(is_stuck_, false)};
   auto row = get_trigger(view, trigger_);
   if (row) {
     x.trigger = trigger_in(*row);
@@ -168,7 +167,7 @@ bool event_queue::take(turn& x, const proto::Event& event, bool is_backlogged) {
 bool event_queue::relay(turn& x, const proto::Event& event,
                         const due_run& run) {
   // Unwanted events are recorded by the nodes themselves.
-  if (get_format(x.view) >= backlog_format && !x.why_unwanted(event)) {
+  if (!x.why_unwanted(event)) {
     tries_since_obstacle_
       = x.obstacle.empty()
           ? std::min(tries_since_obstacle_, relay_delay_tries) + 1

@@ -32,7 +32,6 @@ public:
   }
 
   /// Moves the events from memory to the backlog if the trigger is behind.
-  /// @pre The tables have the format for backlogs.
   void set_aside(const table_view& view, firing_desk& desk);
 
   /// Adds runs for the first events.

@@ -4,13 +4,13 @@
 #include "planning/triggers/event_relay.hpp"
 
 #include "runtime/event/event_data.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/trigger_troubles.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <map>
 #include <utility>
 
@@ -47,10 +47,10 @@ bool has_owner(const table_view& view, const std::string& service) {
 }
 
 uint64_t event_of_firing(std::string_view key) {
-  uint64_t out = 0;
-  if (auto mark = key.rfind('!'); mark != std::string_view::npos)
-    std::from_chars(key.data() + mark + 1, key.data() + key.size(), out);
-  return out;
+  auto mark = key.rfind('!');
+  return mark == key.npos
+           ? 0
+           : leading_number<uint64_t>(key.substr(mark + 1)).value_or(0);
 }
 
 uint64_t last_passed_event(const table_view& view, const std::string& trigger,

@@ -7,7 +7,6 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -44,8 +43,7 @@ int64_t known_time(int64_t ms, int64_t now) {
 
 result<schedule> schedule_of(const table_view& view, const proto::Trigger& x,
                              const std::string& node) {
-  if (auto okay = expect_zones(x.schedule(), "node " + node); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_zones(x.schedule(), "node " + node));
   std::map<std::string, std::optional<proto::Calendar>> known;
   return schedule::make(
     x.schedule(), [&](const std::string& name) -> const proto::Calendar* {
@@ -82,6 +80,7 @@ void trigger_planner::restart() {
   events_.clear();
   of_nodes_.clear();
   absent_.clear();
+  paused_.clear();
   for (auto& [name, x] : owed_)
     desk_.troubles.goes_on(name);
   owed_.clear();
@@ -135,6 +134,7 @@ void trigger_planner::changed(const table_view& view, const std::string& name,
   events_.erase(name);
   of_nodes_.erase(name);
   absent_.erase(name);
+  paused_.erase(name);
   owed_.erase(name);
   desk_.troubles.changed(name);
   recorded_ = known_time(get_handled(view), now);
@@ -152,6 +152,8 @@ void trigger_planner::set(const table_view& view,
     of_nodes_.set(trigger.name(), node_events(trigger), row.since_event());
   if (!is_here && !desk_.here.node.empty() && !service_of(trigger).empty())
     absent_.insert(trigger.name());
+  if (row.paused())
+    paused_.insert(trigger.name());
   // The cluster keeps the events of a pause, also for the triggers of nodes.
   if (desk_.here.node.empty() || (is_here && !row.paused()))
     events_.set(trigger, row.since_event(), desk_.here,
@@ -267,7 +269,7 @@ void trigger_planner::plan(const table_view& view, const std::string& name,
     auto until = now - x.delay;
     x.rest = times_to_start(times.value(), trigger.schedule(), x.first, until);
     std::reverse(x.rest.begin(), x.rest.end());
-    if (x.rest.empty() && get_format(view) >= causes_format)
+    if (x.rest.empty())
       for (auto due : times.value().last(x.first - 1, until, 1))
         desk_.missed(trigger, due, times.value().zone());
     x.after = make_due_entry(times.value().next(std::max(until, x.first - 1)),
@@ -296,7 +298,7 @@ void trigger_planner::add_runs(const table_view& view,
                                const proto::Trigger& trigger,
                                const time_zone& zone, int64_t now, flight& x,
                                trigger_plan& out) {
-  flow_reader flows{view};
+  flow_cache flows{view};
   for (; !x.rest.empty() && !out.is_full(); x.rest.pop_back()) {
     auto due = x.rest.back();
     due_run run{trigger.name(), {}, firing_key(trigger.name(), due, zone), due};

@@ -134,6 +134,11 @@ public:
     return absent_;
   }
 
+  /// Returns the triggers that are paused.
+  const std::set<std::string>& paused() const {
+    return paused_;
+  }
+
 private:
   /// Runs planned for a trigger.
   struct flight {
@@ -189,6 +194,8 @@ private:
 
   /// Triggers of services that are not here; only at a node.
   std::set<std::string> absent_;
+
+  std::set<std::string> paused_;
 
   /// Triggers with runs that have not started.
   std::map<std::string, flight> owed_;

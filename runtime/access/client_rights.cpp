@@ -5,12 +5,50 @@
 
 #include "runtime/access/identity.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/refusal.hpp"
+#include "runtime/spec/private_env.hpp"
 
 #include <algorithm>
 #include <string>
 #include <utility>
 
 namespace coppice {
+
+namespace {
+
+constexpr auto hidden_value = "(hidden)";
+
+/// `sbatch` stores its options in variables, where `squeue` reads them.
+bool is_slurm_setting(const proto::ExecPayload& x, const std::string& name) {
+  return x.env().contains(slurm_uid_variable)
+         && (name.starts_with("SLURM_") || name.starts_with("COPPICE_SLURM_"));
+}
+
+/// Finds the specs by reflection, so that it also covers new kinds of replies.
+void hide_variables(google::protobuf::Message& x) {
+  using google::protobuf::DynamicCastToGenerated;
+  if (auto* exec = DynamicCastToGenerated<proto::ExecPayload>(&x))
+    for (auto& [name, value] : *exec->mutable_env())
+      if (!is_slurm_setting(*exec, name))
+        value = hidden_value;
+  if (auto* service = DynamicCastToGenerated<proto::ServiceSpec>(&x))
+    for (auto& variable : *service->mutable_environment())
+      variable.second = hidden_value;
+  auto& access = *x.GetReflection();
+  std::vector<const google::protobuf::FieldDescriptor*> fields;
+  access.ListFields(x, &fields);
+  for (auto* field : fields) {
+    if (field->message_type() == nullptr || field->is_map())
+      continue;
+    if (!field->is_repeated())
+      hide_variables(*access.MutableMessage(&x, field));
+    else
+      for (auto i = 0; i < access.FieldSize(x, field); ++i)
+        hide_variables(*access.MutableRepeatedMessage(&x, field, i));
+  }
+}
+
+} // namespace
 
 request_role role_for(const proto::Request& x) {
   // These fields are set only by a node that reports on itself, or a manager
@@ -63,27 +101,20 @@ result<> check_fleet_rights(const proto::Request& x) {
                  + "; use a manager, or the credential of an admin"};
 }
 
-void censor_reply(const proto::Identity& client, proto::Reply& x) {
-  // An operator needs the environment to roll a service back.
-  if (client.role() != proto::VIEWER || !x.has_services())
-    return;
-  for (auto& row : *x.mutable_services()->mutable_services())
-    row = without_secrets(std::move(row));
+void censor_reply(proto::TokenRole role, proto::Reply& x) {
+  if (role == proto::VIEWER)
+    hide_variables(x);
 }
 
 proto::ServiceRow without_secrets(proto::ServiceRow x) {
-  x.mutable_spec()->clear_environment();
-  if (x.has_previous())
-    x.mutable_previous()->mutable_spec()->clear_environment();
-  if (x.deploy().has_good())
-    x.mutable_deploy()->mutable_good()->mutable_spec()->clear_environment();
+  hide_variables(x);
   return x;
 }
 
 bool is_token_refused(const proto::Error& x) {
-  auto code = static_cast<ec>(x.code());
+  auto code = code_of(x);
   return code == ec::forbidden || code == ec::not_found
-         || code == ec::invalid_argument || code == ec::protocol_violation;
+         || code == ec::invalid_argument;
 }
 
 } // namespace coppice

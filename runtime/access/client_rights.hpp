@@ -23,14 +23,15 @@ result<> admit_request(const proto::Identity& client, proto::Request& x);
 /// a token.
 result<> check_fleet_rights(const proto::Request& x);
 
-/// Removes from *x* what *client* may not see.
-void censor_reply(const proto::Identity& client, proto::Reply& x);
+/// Hides the values of all variables in *x* if *role* is that of a viewer. The
+/// node that has checked the role calls this for each reply.
+void censor_reply(proto::TokenRole role, proto::Reply& x);
 
-/// Returns a service without its environment.
+/// Returns a service with only the names of its variables.
 proto::ServiceRow without_secrets(proto::ServiceRow x);
 
 /// Returns whether the answer to a `CheckTokenRequest` is final: the token is
-/// not valid, or the managers are too old to tell.
+/// not valid.
 bool is_token_refused(const proto::Error& x);
 
 } // namespace coppice

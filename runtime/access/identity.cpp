@@ -6,10 +6,10 @@
 #include "runtime/access/token_rules.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <tuple>
 
 namespace coppice {
@@ -111,9 +111,7 @@ proto::Identity identity_in(std::string_view uri) {
     x.set_fleet(std::string{parts[3]});
   else if (auto role = parse_role(parts[3]))
     x.set_role(role.value());
-  int64_t since = 0;
-  std::from_chars(parts[4].data(), parts[4].data() + parts[4].size(), since);
-  x.set_since_ms(since);
+  x.set_since_ms(leading_number<int64_t>(parts[4]).value_or(0));
   return check_identity(x) && x.kind() != proto::Identity::FLEET
              && to_uri(x) == uri
            ? x

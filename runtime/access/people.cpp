@@ -9,8 +9,7 @@
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
-
-#include <boost/algorithm/string/join.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -39,6 +38,10 @@ result<> check_member_flow(const proto::PersonRow& member,
 
 } // namespace
 
+bool is_local_name(std::string_view x) {
+  return x == "root" || x == "worker.user" || x.starts_with("uid-");
+}
+
 bool has_product(const proto::PersonRow& x, std::string_view product) {
   return std::ranges::find(x.products(), product) != x.products().end();
 }
@@ -47,21 +50,18 @@ result<> check_own_product(const proto::PersonRow& member,
                            std::string_view product) {
   if (has_product(member, product))
     return ok();
-  return error{ec::forbidden,
-               "member " + member.name() + " cannot use the product "
-                 + in_quotes(product) + ", only "
-                 + boost::algorithm::join(member.products(), ", ")};
+  return error{ec::forbidden, "member " + member.name()
+                                + " cannot use the product "
+                                + in_quotes(product) + ", only "
+                                + join(member.products(), ", ")};
 }
 
 result<> check_person_change(const proto::PersonCommand& x) {
   auto refuse = [](std::string why) {
     return error{ec::invalid_argument, std::move(why)};
   };
-  if (auto okay = check_holder_name(x.name()); !okay)
-    return okay;
-  // Clients on the machine of a node have these names.
-  if (x.name() == "root" || x.name() == "worker.user"
-      || x.name().starts_with("uid-"))
+  COPPICE_TRY(check_holder_name(x.name()));
+  if (is_local_name(x.name()))
     return refuse("the name " + x.name() + " is reserved; choose another");
   if (x.products_size() > max_products_of_person)
     return refuse("a person can have at most 100 products");
@@ -109,8 +109,7 @@ result<> adapt_to_owner(const proto::PersonRow& owner, std::string& spec) {
     return ok();
   if (owner.is_revoked() && runs_apart(owner))
     return error{ec::forbidden, owner.name() + " is revoked"};
-  if (auto okay = owner.is_member() ? check_member_task(owner, x) : ok(); !okay)
-    return okay;
+  COPPICE_TRY(owner.is_member() ? check_member_task(owner, x) : ok());
   x.clear_run_as();
   if (runs_apart(owner) || !x.queue().empty())
     *x.mutable_run_as() = run_as_for(owner);

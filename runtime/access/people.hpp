@@ -15,6 +15,10 @@
 
 namespace coppice {
 
+/// Returns whether clients on the machine of a node have this name without a
+/// credential.
+bool is_local_name(std::string_view x);
+
 /// Returns whether a person's commands run under a separate uid.
 inline bool runs_apart(const proto::PersonRow& x) {
   return x.is_member() || !x.account().empty();

@@ -28,6 +28,42 @@ proto::TokenRow make_sign_in(const proto::SignInRequest& x, int64_t now_ms,
   return out;
 }
 
+result<proto::TokenCommand>
+plan_browser_change(const proto::SignInRequest& x,
+                    const std::vector<proto::TokenRow>& tokens,
+                    const std::string& hash, int64_t now_ms,
+                    std::chrono::milliseconds validity) {
+  auto from
+    = std::ranges::find(tokens, hash_token(x.has_open() ? x.open() : x.close()),
+                        &proto::TokenRow::hash);
+  if (from == tokens.end()
+      || (from->expires_ms() != 0 && from->expires_ms() <= now_ms))
+    return error{ec::not_found, std::string{token_is_invalid}};
+  // A copy of a browser's sign-in must not lead to one that outlasts it.
+  if ((from->is_for_browser() && !from->is_link()) == x.has_open())
+    return error{ec::conflict, x.has_open()
+                                 ? "this token is a browser's sign-in already"
+                                 : "this token is not a browser's sign-in; "
+                                   "'coppice token revoke' ends it"};
+  proto::TokenCommand out;
+  if (x.has_close()) {
+    out.set_revoked(from->name());
+    return out;
+  }
+  auto is_plain = from->holder().empty();
+  proto::SignInRequest next;
+  next.set_hash(hash);
+  next.set_is_for_browser(true);
+  next.mutable_holder()->set_name(is_plain ? from->name() : from->holder());
+  next.mutable_holder()->set_role(from->role());
+  next.mutable_holder()->set_since_ms(from->holder_since_ms());
+  auto& row = *out.mutable_created() = make_sign_in(next, now_ms, validity);
+  row.set_parent(from->hash());
+  if (is_plain)
+    row.set_expires_ms(from->expires_ms());
+  return out;
+}
+
 void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
                         const std::vector<proto::CredentialRow>& credentials,
                         const proto::TrustRow& trust) {
@@ -40,7 +76,7 @@ void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
     });
   };
   std::erase_if(tokens, [&](auto& x) {
-    if (x.holder().empty())
+    if (!needs_credential(x))
       return false;
     auto until = revoked_until(trust, x.holder());
     auto source = source_of(x);
@@ -55,16 +91,15 @@ void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
 
 std::string
 describe_surviving_tokens(const std::vector<proto::TokenRow>& tokens,
-                          const std::string& name) {
+                          const std::string& name, bool keeps_own) {
   std::string names;
   for (auto& x : tokens)
-    if (x.holder().empty() && (x.name() == name || x.by() == name))
+    if (x.holder().empty() && (x.name() == name ? keeps_own : x.by() == name))
       names += (names.empty() ? "" : ", ") + x.name();
   return names.empty()
            ? ""
-           : "these tokens have the same name or were created by that user, "
-             "and stay valid until 'coppice token revoke': "
-               + names;
+           : "these tokens, which " + name
+               + " may know, stay valid until 'coppice token revoke': " + names;
 }
 
 } // namespace coppice

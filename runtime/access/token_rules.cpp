@@ -31,8 +31,7 @@ result<> check_name(std::string_view name) {
 }
 
 result<> check_row(const proto::TokenRow& x) {
-  if (auto okay = check_name(x.name()); !okay)
-    return okay;
+  COPPICE_TRY(check_name(x.name()));
   auto fail = [&](std::string_view what) {
     return error{ec::invalid_argument,
                  "token '" + x.name() + "': " + std::string{what}};

@@ -26,8 +26,11 @@ inline constexpr size_t token_secret_bytes = 32;
 /// compares each with the one in a request.
 inline constexpr size_t max_tokens = 1'000;
 
-/// Sign-ins that a name keeps for browsers, and as many for programs.
+/// Sign-ins that a name keeps of each type: links, browsers and programs.
 inline constexpr size_t max_sign_ins = 8;
+
+/// Browsers that can be signed in with one token, which a team may share.
+inline constexpr size_t max_browsers_per_token = 100;
 
 /// Checks a change before it is made: name, role, size of the hash, times.
 /// @returns `invalid_argument` with the reason.
@@ -43,6 +46,9 @@ std::string_view role_name(proto::TokenRole x) noexcept;
 /// Parses the name of a role.
 /// @returns `invalid_argument` that lists the roles, if *text* is none of them.
 result<proto::TokenRole> parse_role(std::string_view text);
+
+inline constexpr std::string_view token_is_invalid
+  = "the token is unknown, has expired or was revoked";
 
 /// Prefix that tells tokens from other secrets.
 inline constexpr std::string_view token_prefix = "coppice_";

@@ -77,17 +77,15 @@ result<> backfill_plan::add(const keyed_run& x) {
       || (x.has_summary()
           && x.summary().flow() != flow.substr(flow.find('/') + 1)))
     return ok();
-  auto run = compare(x, zone().from_local(time->local));
-  if (!run)
-    return run.error();
+  auto run = COPPICE_TRY(compare(x, zone().from_local(time->local)));
   // With other parameters, an inherited run did the work of another trigger.
   auto is_inherited = !is_key_of_trigger(x.key(), followed_.trigger.name());
-  if (is_inherited && !run.value().other_parameter.empty())
+  if (is_inherited && !run.other_parameter.empty())
     return ok();
   auto [known, is_new]
-    = runs_.try_emplace({time->local, time->offset.has_value()}, run.value());
-  if (!is_new && relevance_of(known->second) < relevance_of(run.value()))
-    known->second = std::move(run.value());
+    = runs_.try_emplace({time->local, time->offset.has_value()}, run);
+  if (!is_new && relevance_of(known->second) < relevance_of(run))
+    known->second = std::move(run);
   return ok();
 }
 
@@ -106,17 +104,15 @@ void backfill_plan::for_each_step(
 }
 
 result<proto::StartFlowRequest> backfill_plan::start(int64_t due) const {
-  auto wanted = parameters_at(due);
-  if (!wanted)
-    return wanted.error();
+  auto wanted = COPPICE_TRY(parameters_at(due));
   auto& trigger = followed_.trigger;
   proto::StartFlowRequest out;
   out.set_name(trigger.flow());
   out.set_scheduled_ms(due * 1'000);
   out.set_zone(trigger.schedule().zone().empty() ? time_zone{}.name()
                                                  : trigger.schedule().zone());
-  for (auto& name : wanted.value().given)
-    (*out.mutable_parameters())[name] = wanted.value().values[name];
+  for (auto& name : wanted.given)
+    (*out.mutable_parameters())[name] = wanted.values[name];
   auto first = firing_key(trigger.name(), due, zone());
   out.set_idempotency_key(first);
   for (uint32_t n = 1; used_keys_.contains(out.idempotency_key()); ++n)
@@ -128,10 +124,8 @@ result<earlier_run> backfill_plan::compare(const keyed_run& x,
                                            int64_t due) const {
   if (!x.has_summary())
     return earlier_run{x, {}};
-  auto wanted = parameters_at(due);
-  if (!wanted)
-    return wanted.error();
-  return earlier_run{x, other_parameter(x.summary(), wanted.value())};
+  auto wanted = COPPICE_TRY(parameters_at(due));
+  return earlier_run{x, other_parameter(x.summary(), wanted)};
 }
 
 result<wanted_parameters> backfill_plan::parameters_at(int64_t due) const {
@@ -140,10 +134,8 @@ result<wanted_parameters> backfill_plan::parameters_at(int64_t due) const {
   auto trigger = followed_.trigger;
   for (auto& [name, value] : request_.parameters)
     (*trigger.mutable_with())[name].clear();
-  auto spec = make_firing(trigger, due, find_);
-  if (!spec)
-    return spec.error();
-  wanted_parameters out{spec.value().flow().parameters(), {}};
+  auto spec = COPPICE_TRY(make_firing(trigger, due, find_));
+  wanted_parameters out{spec.flow().parameters(), {}};
   for (auto& [name, value] : request_.parameters)
     out.values[name] = value;
   for (auto& [name, value] : trigger.with())

@@ -4,6 +4,7 @@
 #include "runtime/backfill/followed_trigger.hpp"
 
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <map>
 
@@ -21,13 +22,6 @@ followed_trigger make_daily_trigger(const std::string& flow) {
   out.trigger.set_flow(flow);
   out.trigger.mutable_schedule()->add_cron("@daily");
   out.is_synthetic = true;
-  return out;
-}
-
-std::string trigger_names(const std::vector<std::string>& names) {
-  std::string out;
-  for (auto& x : names)
-    out += (out.empty() ? "" : ", ") + x;
   return out;
 }
 
@@ -58,12 +52,12 @@ choose_trigger(const std::string& flow,
     else
       return error{ec::invalid_argument,
                    std::to_string(timed.size()) + " triggers start " + flow
-                     + "; choose one with --trigger: " + trigger_names(timed)};
+                     + "; choose one with --trigger: " + join(timed, ", ")};
   }
   if (!starters.contains(name))
     return error{ec::invalid_argument,
                  "--trigger: no trigger " + in_quotes(name) + " starts " + flow
-                   + (timed.empty() ? "" : "; use " + trigger_names(timed))};
+                   + (timed.empty() ? "" : "; use " + join(timed, ", "))};
   std::erase(timed, name);
   return followed_trigger{*starters[name], false, !has_own, std::move(timed)};
 }

@@ -6,6 +6,7 @@
 #include "runtime/calendar/cron_fields.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -15,24 +16,7 @@
 #include <vector>
 
 namespace coppice {
-
 namespace {
-
-constexpr std::string_view cron_blanks = " \t\r\n\v\f";
-
-std::vector<std::string_view> split_words(std::string_view text) {
-  std::vector<std::string_view> result;
-  for (;;) {
-    auto begin = text.find_first_not_of(cron_blanks);
-    if (begin == std::string_view::npos)
-      return result;
-    text.remove_prefix(begin);
-    auto word = text.substr(0, text.find_first_of(cron_blanks));
-    result.push_back(word);
-    text.remove_prefix(word.size());
-  }
-}
-
 struct nickname {
   std::string_view name;
   std::string_view fields;
@@ -104,21 +88,11 @@ result<void> check_characters(std::string_view text) {
                       + in_quotes(meant));
 }
 
-std::string_view trim_blanks(std::string_view text) {
-  auto begin = std::min(text.find_first_not_of(cron_blanks), text.size());
-  text.remove_prefix(begin);
-  return text.substr(0, text.find_last_not_of(cron_blanks) + 1);
-}
-
 error no_nickname(std::string_view name) {
-  std::string lower{name};
-  for (auto& c : lower)
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
   std::vector<std::string> names{"@every"};
   for (auto& x : nicknames)
     names.emplace_back(x.name);
-  auto meant = nearest(lower, names);
+  auto meant = nearest(to_lower(name), names);
   return bad_schedule(
     "there is no " + in_quotes(name)
     + (meant.empty() ? "; there are @hourly, @daily, @every 1h30m and so on"
@@ -146,7 +120,7 @@ result<cron_expression> cron_expression::parse(std::string_view text) {
   if (text.size() > max_size)
     return bad_schedule("a schedule has at most 1024 bytes, not "
                         + std::to_string(text.size()));
-  text = trim_blanks(text);
+  text = trim(text, ascii_white_space);
   cron_expression result;
   auto okay = result.read(text);
   if (!okay)
@@ -155,11 +129,10 @@ result<cron_expression> cron_expression::parse(std::string_view text) {
 }
 
 result<void> cron_expression::read(std::string_view text) {
-  if (auto okay = check_characters(text); !okay)
-    return okay;
+  COPPICE_TRY(check_characters(text));
   if (text.find_first_of("\r\n") != std::string_view::npos)
     return bad_schedule("it has several lines; write each schedule separately");
-  auto words = split_words(text);
+  auto words = split_words(text, ascii_white_space);
   if (!words.empty())
     zone_ = take_zone(words);
   if (words.empty())
@@ -176,11 +149,9 @@ result<void> cron_expression::read(std::string_view text) {
 
 result<void>
 cron_expression::read_fields(const std::vector<std::string_view>& words) {
-  auto fields = parse_cron_fields(words);
-  if (!fields)
-    return fields.error();
-  calendar_ = fields.value().calendar;
-  kind_ = fields.value().follows_clock ? kind::clock_times : kind::times_of_day;
+  auto fields = COPPICE_TRY(parse_cron_fields(words));
+  calendar_ = fields.calendar;
+  kind_ = fields.follows_clock ? kind::clock_times : kind::times_of_day;
   return ok();
 }
 
@@ -196,7 +167,7 @@ cron_expression::read_nickname(const std::vector<std::string_view>& words) {
   if (words.size() > 1)
     return bad_schedule("nothing may follow " + in_quotes(name));
   if (!found->fields.empty())
-    return read_fields(split_words(found->fields));
+    return read_fields(split_words(found->fields, ascii_white_space));
   kind_ = kind::reboot;
   return ok();
 }
@@ -205,13 +176,10 @@ result<void>
 cron_expression::read_interval(const std::vector<std::string_view>& words) {
   if (words.size() != 2)
     return bad_schedule("@every takes one duration, e.g. '@every 1h30m'");
-  auto interval = parse_duration(words[1]);
-  if (!interval)
-    return interval.error();
+  auto interval = COPPICE_TRY(parse_duration(words[1]));
   using std::chrono::seconds;
-  auto whole = std::chrono::floor<seconds>(interval.value());
-  if (whole != interval.value() || whole < seconds{1}
-      || whole > max_stated_duration)
+  auto whole = std::chrono::floor<seconds>(interval);
+  if (whole != interval || whole < seconds{1} || whole > max_stated_duration)
     return bad_schedule("an interval must be whole seconds, from 1s to "
                         + format_duration(max_stated_duration));
   kind_ = kind::interval;

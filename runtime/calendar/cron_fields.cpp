@@ -5,6 +5,7 @@
 
 #include "runtime/calendar/cron_values.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -26,8 +27,7 @@ result<void> for_each_item(std::string_view list, Function f) {
     auto end = std::min(list.find(',', begin), list.size());
     if (begin == end)
       return bad_cron_field("there is an extra comma in " + in_quotes(list));
-    if (auto okay = f(list.substr(begin, end - begin)); !okay)
-      return okay;
+    COPPICE_TRY(f(list.substr(begin, end - begin)));
     begin = end + 1;
   }
   return ok();
@@ -44,8 +44,7 @@ result<void> add_one(const cron_field& rule, std::string_view text,
 
 /// Removes *mark* from the end, in upper or lower case.
 bool take_mark(std::string_view& text, char mark) {
-  auto found
-    = !text.empty() && (text.back() == mark || text.back() == mark - 'A' + 'a');
+  auto found = !text.empty() && to_upper(text.back()) == mark;
   text.remove_suffix(found ? 1 : 0);
   return found;
 }
@@ -96,18 +95,17 @@ result<void> read_weekday(const cron_field& rule, std::string_view item,
   if (is_last && day.empty())
     return bad_cron_field("L alone is Saturday to some programs; write SAT, or"
                           " FRI#L for the last Friday");
-  auto weeks = hash != std::string_view::npos ? read_week(item.substr(hash + 1))
-               : is_last                      ? cron_calendar::last_week
-                                              : cron_calendar::each_week;
-  if (!weeks)
-    return weeks.error();
+  auto weeks = COPPICE_TRY(hash != std::string_view::npos
+                             ? read_week(item.substr(hash + 1))
+                           : is_last ? cron_calendar::last_week
+                                     : cron_calendar::each_week);
   uint64_t days = 0;
-  auto okay = weeks.value() == cron_calendar::each_week
+  auto okay = weeks == cron_calendar::each_week
                 ? add_cron_range(rule, day, days)
                 : add_one(rule, day, is_last ? "L" : "#", days);
   for (size_t i = 0; i < out.weekdays.size(); ++i)
     if (days >> i & 1)
-      out.weekdays[i] |= weeks.value();
+      out.weekdays[i] |= weeks;
   return okay;
 }
 
@@ -179,11 +177,9 @@ result<void> read_times(const six_fields& fields, cron_calendar& out) {
                      {month_field, fields[4], out.months}};
   for (auto& x : times) {
     x.set = 0;
-    auto okay = for_each_item(x.text, [&](std::string_view item) {
+    COPPICE_TRY(for_each_item(x.text, [&](std::string_view item) {
       return add_cron_range(x.rule, item, x.set);
-    });
-    if (!okay)
-      return okay;
+    }));
   }
   return ok();
 }
@@ -200,10 +196,8 @@ result<void> read_days(std::string_view day, std::string_view weekday,
   auto has_plus = weekday.size() > 1 && weekday[0] == '+';
   weekday.remove_prefix(has_plus ? 1 : 0);
   out.needs_both = has_plus || day.starts_with('*') || weekday.starts_with('*');
-  auto okay = for_each_item(
-    day, [&](std::string_view item) { return read_day(item, out); });
-  if (!okay)
-    return okay;
+  COPPICE_TRY(for_each_item(
+    day, [&](std::string_view item) { return read_day(item, out); }));
   return for_each_item(weekday, [&](std::string_view item) {
     return read_weekday(rule, item, out);
   });
@@ -213,16 +207,11 @@ result<void> read_days(std::string_view day, std::string_view weekday,
 
 result<cron_fields>
 parse_cron_fields(const std::vector<std::string_view>& words) {
-  auto fields = arrange(words);
-  if (!fields)
-    return fields.error();
-  auto& x = fields.value();
+  auto x = COPPICE_TRY(arrange(words));
   cron_fields out;
   out.follows_clock = x[1].starts_with('*') || x[2].starts_with('*');
-  if (auto okay = read_times(x, out.calendar); !okay)
-    return okay.error();
-  if (auto okay = read_days(x[3], x[5], words.size() == 7, out.calendar); !okay)
-    return okay.error();
+  COPPICE_TRY(read_times(x, out.calendar));
+  COPPICE_TRY(read_days(x[3], x[5], words.size() == 7, out.calendar));
   return out;
 }
 

@@ -4,10 +4,10 @@
 #include "runtime/calendar/cron_values.hpp"
 
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <limits>
 #include <optional>
 #include <string>
@@ -31,14 +31,6 @@ error bad_value(std::string why) {
   return {ec::invalid_argument, std::move(why)};
 }
 
-std::string upper(std::string_view text) {
-  std::string result{text};
-  for (auto& c : result)
-    if (c >= 'a' && c <= 'z')
-      c = static_cast<char>(c - 'a' + 'A');
-  return result;
-}
-
 std::string short_name(std::string_view name) {
   return std::string{name.substr(0, short_size)};
 }
@@ -48,14 +40,12 @@ std::optional<int> to_number(std::string_view text) {
   auto is_digit = [](char c) { return c >= '0' && c <= '9'; };
   if (text.empty() || !std::all_of(text.begin(), text.end(), is_digit))
     return std::nullopt;
-  int n = 0;
-  auto [end, code] = std::from_chars(text.data(), text.data() + text.size(), n);
-  return code == std::errc{} ? n : std::numeric_limits<int>::max();
+  return parse_number<int>(text).value_or(std::numeric_limits<int>::max());
 }
 
 /// Returns the value that *text* names, in upper or lower case.
 std::optional<int> find_name(const cron_field& field, std::string_view text) {
-  auto name = upper(text);
+  auto name = to_upper(text);
   for (size_t i = 0; i < field.names.size(); ++i)
     if (name == field.names[i] || name == field.names[i].substr(0, short_size))
       return field.first + static_cast<int>(i);
@@ -128,23 +118,19 @@ result<value_range> read_range(const cron_field& field, std::string_view text,
   if (text == "*")
     return value_range{field.first, field.first + field.count - 1};
   auto dash = text.find('-');
-  auto first = parse_cron_value(field, text.substr(0, dash));
-  if (!first)
-    return first.error();
+  auto first = COPPICE_TRY(parse_cron_value(field, text.substr(0, dash)));
   if (dash == std::string_view::npos) {
     if (has_step && !field.names.empty() && field.first == 0)
       return bad_value("a step needs a range of days, such as MON-FRI/2");
-    return value_range{first.value(), has_step ? field.last : first.value()};
+    return value_range{first, has_step ? field.last : first};
   }
-  auto last = parse_cron_value(field, text.substr(dash + 1));
-  if (!last)
-    return last.error();
+  auto last = COPPICE_TRY(parse_cron_value(field, text.substr(dash + 1)));
   // Months differ in length, and 10-5 is more likely a mistake.
-  if (first.value() > last.value() && field.count == day_field.count)
+  if (first > last && field.count == day_field.count)
     return bad_value(in_quotes(text)
                      + " runs backwards; for days around the end of a month"
                        " write e.g. 25-31,1-5");
-  return value_range{first.value(), last.value()};
+  return value_range{first, last};
 }
 
 /// Parses the part after the slash.
@@ -188,17 +174,14 @@ result<void> add_cron_range(const cron_field& field, std::string_view text,
                             uint64_t& set) {
   auto slash = text.find('/');
   auto has_step = slash != std::string_view::npos;
-  auto range = read_range(field, text.substr(0, slash), has_step);
-  if (!range)
-    return range.error();
-  auto step = has_step ? read_step(field, text.substr(slash + 1)) : 1;
-  if (!step)
-    return step.error();
-  auto [first, last] = range.value();
+  auto range = COPPICE_TRY(read_range(field, text.substr(0, slash), has_step));
+  auto step
+    = COPPICE_TRY(has_step ? read_step(field, text.substr(slash + 1)) : 1);
+  auto [first, last] = range;
   // Sunday follows Saturday, and midnight follows 23 o'clock.
   if (first > last)
     last += field.count;
-  for (auto x = first; x <= last; x += step.value())
+  for (auto x = first; x <= last; x += step)
     set |= uint64_t{1} << (field.first + (x - field.first) % field.count);
   return ok();
 }

@@ -5,6 +5,7 @@
 
 #include "runtime/text/date_time.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <cctz/civil_time.h>
 #include <cctz/time_zone.h>
@@ -56,18 +57,8 @@ using zone_names = std::map<std::string, std::string>;
 
 /// Returns *name* in the folded form by which zones are looked up.
 std::string fold(std::string_view name) {
-  auto is_blank = [](char c) { return c == ' ' || (c >= '\t' && c <= '\r'); };
-  while (!name.empty() && is_blank(name.front()))
-    name.remove_prefix(1);
-  while (!name.empty() && is_blank(name.back()))
-    name.remove_suffix(1);
-  std::string result{name};
-  for (auto& c : result) {
-    if (c >= 'A' && c <= 'Z')
-      c = static_cast<char>(c - 'A' + 'a');
-    else if (c == ' ')
-      c = '_';
-  }
+  auto result = to_lower(trim(name, ascii_white_space));
+  std::ranges::replace(result, ' ', '_');
   return result;
 }
 

@@ -247,10 +247,10 @@ public:
                  const std::vector<std::string>& labels,
                  const slot_offer& slots) const;
 
-  /// Returns for each of *classes* whether one of its tasks would fit on a
-  /// worker, after one task of each earlier entry has been placed.
+  /// Returns for each of *needs* whether its task would fit on the workers,
+  /// after the tasks of the earlier entries have been placed.
   /// @param avoided Nodes to leave out.
-  std::vector<bool> rooms_for(const std::vector<uint32_t>& classes,
+  std::vector<bool> rooms_for(const std::vector<restart_need>& needs,
                               const std::set<std::string>& avoided) const;
 
   /// Returns whether *id* was picked and is not settled.
@@ -583,9 +583,13 @@ private:
 
   std::vector<unmet_demand> unmet_demands(queue_reader& queue);
 
-  /// See `capacity_finder`.
+  /// Returns what is free for *x* on a worker; nothing if it cannot get that
+  /// worker by preemption.
   std::optional<resources> capacity_for(const unmet_demand& x,
-                                        const worker_key& worker) const;
+                                        const worker_state& w) const;
+
+  /// See `capacity_finder`.
+  std::vector<std::vector<worker_capacity>> workers_for(const unmet_demand& x);
 
   /// Returns whether attempts on *worker* are being preempted for a shape other
   /// than *x*.

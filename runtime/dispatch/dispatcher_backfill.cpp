@@ -72,7 +72,7 @@ dispatcher::placement dispatcher::place_in_gap(queue_reader& queue,
     return {};
   traits_of(queue, task);
   auto passing = as_passing(task, running_.stop_timeout_on(worker.key));
-  // An older worker would not report that the attempt is a filler.
+  // A scheduling client would not report that the attempt is a filler.
   passing.traits.can_fill_gaps &= running_.knows(worker.key);
   auto* own = reservation_of(task);
   worker.future.now = now_;

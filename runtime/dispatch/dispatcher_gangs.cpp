@@ -46,6 +46,15 @@ dispatcher::worker_list dispatcher::free_sites(queue_reader& queue,
       all.push_back(worker);
   if (all.size() < x.nodes)
     return {};
+  auto nodes = queue.nodes_with_work(task.id());
+  worker_list same;
+  for (auto& node : nodes)
+    if (auto i = std::ranges::find(
+          all, node, [](auto* w) -> auto& { return w->key.node; });
+        i != all.end())
+      same.push_back(*i);
+  if (same.size() == x.nodes)
+    return same;
   auto* own = reservation_of(task);
   auto avoided = queue.failed_on(task.id());
   std::ranges::sort(all, {}, [&](const worker_state* w) {

@@ -38,11 +38,12 @@ std::vector<unmet_demand> dispatcher::unmet_demands(queue_reader& queue) {
   std::vector<unmet_demand> out;
   for (auto& item : all.items()) {
     auto& x = *classes_.at(item.task_class()).shape;
-    if (x.matching.empty() || x.nodes > 1
-        || (best_worker(x, false) && shares_.allows(item.product(), x.size)))
+    if (x.matching.empty()
+        || (x.nodes == 1 && best_worker(x, false)
+            && shares_.allows(item.product(), x.size)))
       continue;
     out.push_back({item.product(), item.task_class(), x.size, item.priority(),
-                   item.count(), x.is_preemptible});
+                   item.count(), x.is_preemptible, "", x.nodes});
     if (!x.is_foreign)
       out.back().python_pool = queue.python_pool_of(
         {item.product(), item.binding(), item.sequence()});
@@ -50,20 +51,20 @@ std::vector<unmet_demand> dispatcher::unmet_demands(queue_reader& queue) {
   return out;
 }
 
-std::optional<resources>
-dispatcher::capacity_for(const unmet_demand& x,
-                         const worker_key& worker) const {
+std::optional<resources> dispatcher::capacity_for(const unmet_demand& x,
+                                                  const worker_state& w) const {
   auto& shape = *classes_.at(x.task_class).shape;
-  auto i = workers_.find(worker);
-  if (i == workers_.end() || !may_reserve_on(shape, i->second)
-      || (shape.is_foreign && now_ < i->second.left.lapsed_until))
+  // A worker may take no tasks, for example because its disk is failing.
+  if ((w.offered.free == 0 && w.offered.idle.slots > 0)
+      || (shape.is_foreign && now_ < w.left.lapsed_until))
     return std::nullopt;
-  auto& w = i->second;
   auto out = w.unused.idle;
   for (auto& [what, start, spare, fits_at] : w.plan) {
-    // An older worker does not report whose a reservation is.
-    if (what.size == x.size && what.stamp == 0
-        && (what.product == x.product || what.product == 0))
+    // Stop at the task's own reservation. Different gangs often have one size.
+    if (what.size == x.size && what.product == x.product
+        && (what.stamp == 0 ? x.nodes == 1
+                            : x.nodes > 1 && what.priority == x.priority
+                                && what.number == shape.reservation))
       break;
     if (what.product == x.product && what.priority < x.priority)
       continue;
@@ -76,23 +77,46 @@ dispatcher::capacity_for(const unmet_demand& x,
   return out;
 }
 
+std::vector<std::vector<worker_capacity>>
+dispatcher::workers_for(const unmet_demand& x) {
+  auto all = sites_for(*classes_.at(x.task_class).shape, {}, SIZE_MAX);
+  std::vector<std::vector<worker_capacity>> out;
+  for (auto& group :
+       x.nodes > 1 ? by_network(all) : std::array{all, worker_list{}}) {
+    out.emplace_back();
+    for (auto* w : group)
+      if (auto free = capacity_for(x, *w))
+        out.back().push_back({w->key, *free});
+  }
+  return out;
+}
+
 std::vector<attempt_key> dispatcher::make_room(queue_reader& queue,
                                                std::vector<movable> attempts) {
   auto out = evict_fillers(attempts);
-  auto free_capacity
-    = [this](auto& x, auto& on) { return capacity_for(x, on); };
-  for (auto& x : choose_preemptions(unmet_demands(queue), attempts, shares_,
-                                    free_capacity)) {
-    auto leaves = [&](auto& y) { return y.is_leaving && y.worker == x.worker; };
-    if (x.moves.empty() && std::ranges::none_of(attempts, leaves))
-      continue;
+  std::set<worker_key> clearing;
+  for (auto& x : attempts)
+    if (x.is_leaving)
+      clearing.insert(x.worker);
+  auto is_clearing = [&](const worker_key& x) { return clearing.contains(x); };
+  for (auto& x :
+       choose_preemptions(unmet_demands(queue), attempts, shares_,
+                          [this](auto& y) { return workers_for(y); })) {
     auto& wanted = *classes_.at(x.task_class).shape;
-    protect(wanted, workers_.at(x.worker));
-    auto& clearing = clearings_.emplace_back();
-    clearing.set_node(x.worker.node);
-    clearing.set_incarnation(x.worker.incarnation);
-    clearing.set_product(x.product);
-    *clearing.mutable_size() = to_room(wanted.size);
+    // Does the task wait for any attempt to stop? At a cap, that can be
+    // anywhere.
+    if (x.moves.empty() && std::ranges::none_of(x.workers, is_clearing)
+        && shares_.allows(x.product, wanted.charge()))
+      continue;
+    for (auto& worker : x.workers) {
+      protect(wanted, workers_.at(worker));
+      auto& y = clearings_.emplace_back();
+      y.set_node(worker.node);
+      y.set_incarnation(worker.incarnation);
+      y.set_product(x.product);
+      *y.mutable_size() = to_room(wanted.size);
+      y.set_nodes(wanted.nodes);
+    }
     for (auto& key : x.moves)
       if (key.task.product != x.product) {
         // The preempted product must not take the freed capacity back.
@@ -111,7 +135,7 @@ void dispatcher::protect(const task_shape& wanted, worker_state& worker) {
     if (x.number != 0 && x.number != wanted.reservation)
       end_reservation(reservations_.at(x.number));
   // A large task may need several attempts to stop, which end one by one.
-  worker.preempted_for = wanted.size.is_plain() ? nullptr : &wanted;
+  worker.preempted_for = wanted.is_plain() ? nullptr : &wanted;
   worker.rests_until = now_ + preemption_plan_lifetime;
 }
 
@@ -122,6 +146,7 @@ void dispatcher::protect(const proto::Demand::Clearing& x) {
     return;
   for (auto& [number, y] : product->ready_lanes)
     if (y->shape->size == from_room(x.size())
+        && y->shape->nodes == std::max(x.nodes(), 1u)
         && may_reserve_on(*y->shape, worker->second))
       return protect(*y->shape, worker->second);
 }

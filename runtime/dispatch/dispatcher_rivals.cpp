@@ -14,7 +14,7 @@ namespace coppice {
 namespace {
 
 /// How long capacity is held back for tasks that do not take it, and how long
-/// the demand of an older manager stays valid. Long enough for an election.
+/// a demand stays valid at least. Long enough for an election.
 constexpr auto demand_timeout = std::chrono::seconds{5};
 
 /// How often an unchanged demand is applied again.
@@ -122,7 +122,7 @@ void dispatcher::review_demands() {
   for (auto& [group, x] : other_shards_) {
     if (now_ >= x.expires_at)
       forget_demand(x);
-    if (x.demand.valid_ms() == 0 || now_ - x.noted_at < demand_note_interval)
+    if (now_ - x.noted_at < demand_note_interval)
       continue;
     x.noted_at = now_;
     for (auto& item : x.demand.items())

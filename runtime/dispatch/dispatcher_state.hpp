@@ -7,7 +7,7 @@
 #include "runtime/dispatch/reservation_plan.hpp"
 #include "runtime/dispatch/slot_offer.hpp"
 #include "runtime/dispatch/waiting_state.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 
 #include <algorithm>
 #include <array>

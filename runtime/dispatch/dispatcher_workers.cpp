@@ -19,7 +19,8 @@ namespace {
 constexpr auto has_gpus_label = "@has=gpus";
 
 void sort_unique(std::vector<std::string>& xs) {
-  std::sort(xs.begin(), xs.end());
+  if (!std::ranges::is_sorted(xs))
+    std::ranges::sort(xs);
   xs.erase(std::unique(xs.begin(), xs.end()), xs.end());
 }
 
@@ -253,7 +254,7 @@ void dispatcher::reserve(worker_state& x, const resources& size) {
   unlist(x);
   x.reserved += size;
   x.chosen = ++choices_;
-  // Older workers do not count their starts.
+  // Scheduling clients do not count their starts.
   starts_ += x.news.starts == 0 ? 1 : 0;
   relist(x);
 }
@@ -291,27 +292,42 @@ bool dispatcher::could_run(uint32_t task_class,
 }
 
 std::vector<bool>
-dispatcher::rooms_for(const std::vector<uint32_t>& classes,
+dispatcher::rooms_for(const std::vector<restart_need>& needs,
                       const std::set<std::string>& avoided) const {
-  std::vector<std::pair<profile*, slot_offer>> rooms;
+  std::vector<std::pair<const worker_state*, slot_offer>> rooms;
   for (auto& [key, x] : workers_)
-    if (x.what && x.room.free > 0 && !avoided.contains(key.node))
-      rooms.emplace_back(x.what, x.room);
+    if (x.what && !avoided.contains(key.node))
+      rooms.emplace_back(&x, x.room);
   // For each class, the number of leading entries in `rooms` that it cannot
   // use.
   std::map<uint32_t, size_t> passed;
+  auto place = [&](const restart_need& need, const task_shape& x) {
+    // For each network, the ranks that stay and the capacity for the others.
+    std::array<size_t, 2> staying{};
+    std::array<std::vector<slot_offer*>, 2> found;
+    auto first = x.nodes > 1 ? size_t{0} : passed[need.task_class];
+    for (auto i = first; i < rooms.size(); ++i) {
+      auto& [worker, room] = rooms[i];
+      passed[need.task_class] = i;
+      if (!x.matching.contains(worker->what))
+        continue;
+      const size_t net = worker->what->is_loopback ? 1 : 0;
+      if (need.own_nodes.contains(worker->key.node))
+        ++staying.at(net);
+      else if (room.free > 0 && room.fits(x.size))
+        found.at(net).push_back(&room);
+      if (staying.at(net) + found.at(net).size() < std::max<size_t>(x.nodes, 1))
+        continue;
+      for (auto* taken : found.at(net))
+        *taken = taken->less(x.size);
+      return true;
+    }
+    return false;
+  };
   std::vector<bool> out;
-  for (auto number : classes) {
-    auto x = classes_.find(number);
-    auto& i = passed.try_emplace(number, x == classes_.end() ? rooms.size() : 0)
-                .first->second;
-    while (i < rooms.size()
-           && !(x->second.shape->matching.contains(rooms[i].first)
-                && rooms[i].second.fits(x->second.shape->size)))
-      ++i;
-    out.push_back(i < rooms.size());
-    if (out.back())
-      rooms[i].second = rooms[i].second.less(x->second.shape->size);
+  for (auto& need : needs) {
+    auto x = classes_.find(need.task_class);
+    out.push_back(x != classes_.end() && place(need, *x->second.shape));
   }
   return out;
 }

@@ -109,6 +109,10 @@ void explain_pieces(const proto::Task& x, std::vector<std::string>& out) {
     out.push_back(std::to_string(pieces.failed())
                   + " failed: 'coppice tasks --of " + x.id()
                   + " --state failed' lists them");
+  if (pieces.undecided() > 0)
+    out.push_back(std::to_string(pieces.undecided())
+                  + " have not had their turn: they wait for the queue to "
+                    "shorten, or for their pieces in the jobs of 'each'");
   if (x.cancel_requested())
     out.push_back("it is being cancelled: nodes were asked to stop its "
                   + parts);
@@ -184,7 +188,9 @@ std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms,
         break;
       }
       out.push_back(
-        std::string{"it has ended: "} + describe(x.reason())
+        "it has ended: "
+        + (x.state() == proto::SKIPPED && x.has_piece() ? reason_text(x)
+                                                        : describe(x.reason()))
         + (x.error().message().empty() ? "" : ": " + x.error().message()));
       break;
   }

@@ -11,6 +11,7 @@
 #include <compare>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -44,6 +45,14 @@ struct leased_task {
 
   /// It is a rank of a gang other than rank 0, and so counts in no pool.
   bool is_later_rank = false;
+};
+
+/// The capacity that a running task would need to start again.
+struct restart_need {
+  uint32_t task_class = 0;
+
+  /// For a gang: the nodes on which its ranks would free their resources.
+  std::set<std::string> own_nodes{};
 };
 
 /// Reads the durable queue. Implemented over the tables of a shard.
@@ -81,6 +90,11 @@ public:
   /// Returns the nodes on which the last few attempts of a task have failed.
   /// @pre `first_after` has just returned the task.
   virtual std::vector<std::string> failed_on(const task_id&) {
+    return {};
+  }
+
+  /// See `coppice::nodes_with_work`.
+  virtual std::vector<std::string> nodes_with_work(const task_id&) {
     return {};
   }
 

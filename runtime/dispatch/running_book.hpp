@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/dispatch/timeline.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 
 #include <cstdint>
 #include <map>
@@ -36,7 +36,7 @@ public:
 
   std::vector<running_attempt> attempts_on(const worker_key& worker) const;
 
-  /// Returns whether *worker* reports its attempts. Older workers do not.
+  /// Returns whether *worker* reports its attempts. Scheduling clients do not.
   bool knows(const worker_key& worker) const;
 
   /// Returns the default stop timeout of *worker*.

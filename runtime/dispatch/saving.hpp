@@ -19,7 +19,7 @@ struct saving {
   /// Chosen by the leader of its shard, from 1. Other shards see 0.
   uint64_t number = 0;
   resources size;
-  /// Of the waiting task; 0 if an older node has passed the reservation on.
+  /// Of the waiting task.
   uint32_t product = 0;
   int priority = 0;
   /// The waiting task is not preemptible, so fillers may use the resources.

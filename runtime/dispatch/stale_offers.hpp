@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 
 #include <chrono>
 #include <set>

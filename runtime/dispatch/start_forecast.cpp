@@ -5,6 +5,7 @@
 
 #include "runtime/dispatch/dispatcher.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -30,10 +31,7 @@ std::string describe_span(std::chrono::milliseconds x) {
 }
 
 std::string names_of(const dispatching::worker_list& xs) {
-  std::string out;
-  for (auto* x : xs)
-    out += (out.empty() ? "" : ",") + x->key.node;
-  return out;
+  return join(xs, ",", [](auto* x) { return x->key.node; });
 }
 
 std::string describe_held(const resources& x) {

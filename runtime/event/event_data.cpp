@@ -10,6 +10,7 @@
 #include "runtime/json/proto_json.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <google/protobuf/struct.pb.h>
@@ -40,9 +41,7 @@ bool is_reserved(std::string_view name) {
 
 error no_such_event(const std::string& name) {
   auto meant = nearest(name, own_events());
-  std::string all;
-  for (auto& x : own_events())
-    all += (all.empty() ? "" : ", ") + x;
+  auto all = join(own_events(), ", ");
   return {ec::invalid_argument,
           "there is no event " + in_quotes(name)
             + (meant.empty() ? "; the events of the cluster are " + all
@@ -93,7 +92,7 @@ private:
 };
 
 std::string_view without_event_default(std::string_view path) {
-  return without_blanks(path.substr(0, path.find(default_mark)));
+  return trim(path.substr(0, path.find(default_mark)), space_or_tab);
 }
 
 /// See `event_value`.
@@ -107,7 +106,8 @@ std::optional<std::string> find_event_value(const std::string& data,
   auto* json = field.empty() ? nullptr : last->find(field);
   if (auto mark = path.find(default_mark);
       mark != path.npos && (!json || *json == "null" || *json == R"("")"))
-    return std::string{without_blanks(path.substr(mark + default_mark.size()))};
+    return std::string{
+      trim(path.substr(mark + default_mark.size()), space_or_tab)};
   return json ? json_value_text(*json) : std::nullopt;
 }
 

@@ -25,10 +25,6 @@ result<> check_task_event(const std::string& name) {
       + " is not an event; use task-ended:PRODUCT or task-failed:PRODUCT"};
 }
 
-bool waits_for_task_events(const proto::Schedule& rules) {
-  return std::ranges::any_of(rules.on(), is_task_event);
-}
-
 result<> check_failed_event(const std::string& name) {
   auto of = name.substr(failed_prefix.size());
   auto slash = of.find('/');

@@ -25,9 +25,6 @@ bool is_task_event(std::string_view name);
 /// @pre `is_task_event(name)`
 result<> check_task_event(const std::string& name);
 
-/// Returns whether a trigger waits for a `task-ended:` or `task-failed:` event.
-bool waits_for_task_events(const proto::Schedule& rules);
-
 /// Checks an event name that begins with `failed_prefix`.
 result<> check_failed_event(const std::string& name);
 

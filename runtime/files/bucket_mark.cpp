@@ -3,8 +3,9 @@
 
 #include "runtime/files/bucket_mark.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <string_view>
 
 namespace coppice {
@@ -18,9 +19,7 @@ bool owns_folder(const proto::FilesHead& head, uint32_t number) {
 }
 
 bool has_expired(std::string_view name, int64_t now_ms) {
-  auto until_ms = now_ms;
-  std::from_chars(name.data(), name.data() + name.size(), until_ms);
-  return until_ms < now_ms;
+  return leading_number<int64_t>(name).value_or(now_ms) < now_ms;
 }
 
 } // namespace

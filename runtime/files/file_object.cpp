@@ -4,12 +4,12 @@
 #include "runtime/files/file_object.hpp"
 
 #include "runtime/sha256.hpp"
+#include "runtime/text/strings.hpp"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
 
 #include <algorithm>
-#include <charconv>
 #include <utility>
 
 namespace coppice {
@@ -82,9 +82,8 @@ std::optional<proto::FileObject> parse_chunk_name(std::string_view name) {
   auto id = name.substr(0, name.find('.'));
   if (!is_object_id(id) || id.size() == name.size())
     return std::nullopt;
-  int64_t ticket_ms = 0;
-  std::from_chars(name.data() + id.size() + 1, name.data() + name.size(),
-                  ticket_ms);
+  auto ticket_ms
+    = leading_number<int64_t>(name.substr(id.size() + 1)).value_or(0);
   proto::FileObject out;
   out.set_id(std::string{id});
   out.set_ticket_ms(ticket_ms);

@@ -89,11 +89,4 @@ bool may_select_nothing(std::string_view pattern, const manifest& xs) {
            xs, [&](auto& x) { return x.path().starts_with(inside); });
 }
 
-std::vector<std::string> companions_of(std::string_view pattern) {
-  auto path = tidy_path(pattern);
-  if (path.empty())
-    return {};
-  return {path + "-wal", path + "-journal", path + ".part"};
-}
-
 } // namespace coppice

@@ -47,8 +47,4 @@ bool may_select_below(std::string_view pattern, std::string_view folder);
 /// *xs*.
 bool may_select_nothing(std::string_view pattern, const manifest& xs);
 
-/// Returns the patterns of the files that programs keep beside those of
-/// *pattern*: the logs of SQLite, and unfinished downloads.
-std::vector<std::string> companions_of(std::string_view pattern);
-
 } // namespace coppice

@@ -3,7 +3,7 @@
 
 #include "runtime/files/ignore_rules.hpp"
 
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <boost/algorithm/string/split.hpp>
@@ -79,10 +79,10 @@ bool parts_match(const path_parts& pattern, const path_parts& path) {
 
 } // namespace
 
-size_t ignore_rules::add(std::string_view bytes) {
+size_t ignore_rules::add(std::string_view text) {
   size_t number = 0;
   size_t foreign = 0;
-  std::istringstream lines{decode_lines(bytes)};
+  std::istringstream lines{convert_old_line_ends(text)};
   for (std::string line; std::getline(lines, line);) {
     ++number;
     if (line.starts_with('#'))

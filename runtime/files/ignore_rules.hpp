@@ -12,10 +12,9 @@ namespace coppice {
 /// The patterns of files such as .gitignore, by git's rules. Pure.
 class ignore_rules {
 public:
-  /// Adds the lines of a file in UTF-8 or UTF-16. Later rules override earlier
-  /// ones.
+  /// Adds the lines of a file in UTF-8. Later rules override earlier ones.
   /// @returns The number of the first pattern line in another encoding, or 0.
-  size_t add(std::string_view bytes);
+  size_t add(std::string_view text);
 
   /// Returns whether *path* is ignored according to the last matching pattern;
   /// `nullopt` if none matches. Does not check parent folders.

@@ -7,6 +7,7 @@
 #include "runtime/files/file_paths.hpp"
 #include "runtime/text/size_text.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -96,7 +97,8 @@ bool is_valid_entry(const proto::FileEntry& x) {
 error too_many_files() {
   return {ec::invalid_argument,
           "there are more than " + std::to_string(max_manifest_entries)
-            + " files and folders; leave some out, or pack them with tar"};
+            + " files and folders; leave some out, or pack them with tar",
+          error_cause::beyond_limits};
 }
 
 void sort_manifest(manifest& xs) {
@@ -154,20 +156,25 @@ result<> check_size(const manifest& xs, const proto::StoreFilesReply& limits) {
       largest.push_back(&x);
   std::ranges::stable_sort(largest, std::greater{}, &proto::FileEntry::size);
   largest.resize(std::min<size_t>(largest.size(), 3));
-  std::string names;
-  for (auto* x : largest)
-    names += (names.empty() ? "" : ", ") + in_quotes(x->path()) + " ("
-             + render_bytes(x->size()) + ")";
+  auto names = join(largest, ", ", [](auto* x) {
+    return in_quotes(x->path()) + " (" + render_bytes(x->size()) + ")";
+  });
   return error{ec::invalid_argument,
                render_bytes(bytes) + too_large_text + render_bytes(max_bytes)
                  + (limits.is_total_limit() ? ", see files.max_total"
                                             : ", see files.max_size")
-                 + "); the largest: " + names};
+                 + "); the largest: " + names,
+               error_cause::beyond_limits};
 }
 
 bool is_beyond_limits(const error& x) {
-  return x.message.find(too_many_files().message) != std::string::npos
-         || x.message.find(too_large_text) != std::string::npos;
+  return x.cause == error_cause::beyond_limits
+         || x.cause == error_cause::missing_and_oversized_output;
+}
+
+bool mentions_limits(std::string_view stored_message) {
+  return stored_message.contains(too_many_files().message)
+         || stored_message.contains(too_large_text);
 }
 
 result<std::vector<proto::FileObject>> encode_tree(const manifest& xs) {

@@ -56,6 +56,9 @@ result<> check_size(const manifest& xs, const proto::StoreFilesReply& limits);
 /// Returns whether *x* is the error of `check_size` or `too_many_files`.
 bool is_beyond_limits(const error& x);
 
+/// Like `is_beyond_limits`, for an error of which only the message was stored.
+bool mentions_limits(std::string_view stored_message);
+
 /// Returns the pages of a tree and, last, the tree itself.
 /// @returns `invalid_argument` if it is too large.
 result<std::vector<proto::FileObject>> encode_tree(const manifest& xs);

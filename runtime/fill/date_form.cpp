@@ -4,10 +4,10 @@
 #include "runtime/fill/date_form.hpp"
 
 #include "runtime/fill/placeholders.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 namespace coppice {
 
@@ -42,7 +42,7 @@ bool has_date_base(std::string_view text) {
 /// Returns the part of "- 1d" after the sign; empty if there is no sign.
 std::string_view after_sign(std::string_view shift) {
   return shift.starts_with('-') || shift.starts_with('+')
-           ? without_blanks(shift.substr(1))
+           ? trim(shift.substr(1), space_or_tab)
            : std::string_view{};
 }
 
@@ -59,8 +59,7 @@ bool read_date_shift(std::string_view shift, date_form& out) {
   if (digits == 0 || digits > max_shift_digits || unit == date_units.end()
       || (out.base == "date" && unit->name == "m"))
     return false;
-  int32_t count = 0;
-  std::from_chars(rest.data(), rest.data() + digits, count);
+  auto count = parse_number<int32_t>(rest.substr(0, digits)).value_or(0);
   if (shift.starts_with('-'))
     count = -count;
   out.months = count * unit->months;
@@ -98,8 +97,8 @@ std::optional<date_form> parse_date_form(std::string_view text) {
   auto rest = text.substr(date_base_size);
   auto colon = rest.find(':');
   if (colon != rest.npos)
-    out.format = without_blanks(rest.substr(colon + 1));
-  auto shift = without_blanks(rest.substr(0, colon));
+    out.format = trim(rest.substr(colon + 1), space_or_tab);
+  auto shift = trim(rest.substr(0, colon), space_or_tab);
   if (!is_date_format(out.format)
       || !(shift.empty() || read_date_shift(shift, out)))
     return std::nullopt;
@@ -109,7 +108,7 @@ std::optional<date_form> parse_date_form(std::string_view text) {
 bool is_mistaken_date_form(std::string_view text) {
   if (!has_date_base(text) || parse_date_form(text))
     return false;
-  auto rest = without_blanks(text.substr(date_base_size));
+  auto rest = trim(text.substr(date_base_size), space_or_tab);
   auto has = [rest](const char* x) { return rest.find(x) != rest.npos; };
   if (rest.starts_with(':'))
     return std::ranges::any_of(std::array{"%", "YY", "yy", "HH"}, has);

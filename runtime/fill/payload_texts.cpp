@@ -22,7 +22,7 @@ void for_each_text(proto::TaskSpec& x,
       if (x.exec().has_files()) {
         auto& files = *x.mutable_exec()->mutable_files();
         for (auto& input : *files.mutable_inputs())
-          if (!input.job().empty() && input.tree().empty())
+          if (!input.job().empty() && (input.tree().empty() || input.is_each()))
             fun("exec.files.inputs", *input.mutable_path());
         for (auto& output : *files.mutable_outputs())
           fun("exec.files.outputs", output);

@@ -6,6 +6,7 @@
 #include "runtime/fill/date_form.hpp"
 #include "runtime/fill/item_fields.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -25,7 +26,7 @@ bool is_value_name(std::string_view x) {
   };
   // Items have no default; with one they are refused instead of staying text.
   if (x.starts_with("event.") || x.starts_with("item"))
-    x = without_blanks(x.substr(0, x.find(default_mark)));
+    x = trim(x.substr(0, x.find(default_mark)), space_or_tab);
   return (is_name(x, x.size()) && is_plain_letter(x.front()))
          || (x.starts_with(item_field_prefix)
              && std::ranges::all_of(x, is_of_column))
@@ -40,11 +41,11 @@ text_part parse_first_text_part(std::string_view text, bool is_path) {
     return {text.substr(0, 2 * opening_braces.size()), opening_braces};
   // Stopping at any brace keeps the time linear for a text with many `{{`.
   auto end = std::min(rest.find_first_of("{}"), rest.size());
-  auto name = without_blanks(rest.substr(0, end));
+  auto name = trim(rest.substr(0, end), space_or_tab);
   auto keeps_slashes = is_path && name.ends_with(":path");
   auto is_raw = name.ends_with(":raw");
   if (keeps_slashes || is_raw)
-    name = without_blanks(name.substr(0, name.rfind(':')));
+    name = trim(name.substr(0, name.rfind(':')), space_or_tab);
   if (!rest.substr(end).starts_with(closing_braces) || !is_value_name(name))
     return {opening_braces, opening_braces};
   return {text.substr(0, opening_braces.size() + end + closing_braces.size()),
@@ -52,12 +53,6 @@ text_part parse_first_text_part(std::string_view text, bool is_path) {
 }
 
 } // namespace
-
-std::string_view without_blanks(std::string_view x) {
-  constexpr auto blanks = " \t";
-  x.remove_prefix(std::min(x.find_first_not_of(blanks), x.size()));
-  return x.substr(0, x.find_last_not_of(blanks) + 1);
-}
 
 std::string quote_braces(std::string_view text) {
   std::string out;

@@ -20,9 +20,6 @@ using value_finder
 /// Begins the default in `{{event.NAME:-DEFAULT}}`.
 inline constexpr std::string_view default_mark = ":-";
 
-/// Returns *x* without leading and trailing blanks.
-std::string_view without_blanks(std::string_view x);
-
 /// Escapes *text* so that `fill_in` returns it unchanged, whatever surrounds
 /// it.
 std::string quote_braces(std::string_view text);

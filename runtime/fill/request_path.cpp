@@ -4,31 +4,17 @@
 #include "runtime/fill/request_path.hpp"
 
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 
 namespace coppice {
 
 namespace {
 
-std::string decode_segment(std::string_view x) {
-  std::string out;
-  while (!x.empty()) {
-    unsigned char byte = 0;
-    auto is_escape
-      = x.starts_with('%') && x.size() >= 3
-        && std::from_chars(x.data() + 1, x.data() + 3, byte, 16).ptr
-             == x.data() + 3;
-    out += is_escape ? static_cast<char>(byte) : x.front();
-    x.remove_prefix(is_escape ? 3 : 1);
-  }
-  return out;
-}
-
 bool is_dot_segment(std::string_view x) {
-  auto text = '/' + decode_segment(x) + '/';
+  auto text = '/' + percent_decode(x).text + '/';
   std::ranges::replace(text, '\\', '/');
   return text == "/./" || text.find("/../") != std::string::npos;
 }

@@ -5,6 +5,7 @@
 
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 
@@ -22,7 +23,7 @@ bool is_plain_shell_word(std::string_view value) {
 }
 
 bool is_shell_number(std::string_view value) {
-  value = without_blanks(value);
+  value = trim(value, space_or_tab);
   if (value.starts_with('-') || value.starts_with('+'))
     value.remove_prefix(1);
   return is_name(value, value.size(), ".") && value[0] >= '0'

@@ -97,22 +97,17 @@ result<std::string> text_filler::fill_field(std::string_view field,
   std::string out;
   std::vector<size_t> values;
   for (size_t i = 0; i < parts.size(); ++i) {
-    auto next = expand(parts[i], where[i], which);
-    if (!next)
-      return next;
-    if (auto okay = spend(next.value().size()); !okay)
-      return okay.error();
+    auto next = COPPICE_TRY(expand(parts[i], where[i], which));
+    COPPICE_TRY(spend(next.size()));
     if (is_path && parts[i].is_name)
       values.push_back(out.size());
-    for (size_t at = 0; parts[i].keeps_slashes && at < next.value().size();
-         ++at)
-      if (next.value()[at] == '/')
+    for (size_t at = 0; parts[i].keeps_slashes && at < next.size(); ++at)
+      if (next[at] == '/')
         values.push_back(out.size() + at + 1);
-    out += next.value();
+    out += next;
   }
   if (is_path)
-    if (auto okay = check_dot_segments(out, values); !okay)
-      return okay.error();
+    COPPICE_TRY(check_dot_segments(out, values));
   return out;
 }
 
@@ -128,33 +123,28 @@ result<std::string> text_filler::fill_script(std::string_view text,
   auto spent_before = spent_bytes_;
   for (auto& part : parts) {
     auto is_known = part.is_name && !is_left(part, which);
-    auto value = is_known ? look_up(part.text) : part.text;
-    if (auto okay = value ? spend(value.value().size()) : value.error(); !okay)
-      return okay.error();
+    auto value = COPPICE_TRY(is_known ? look_up(part.text) : part.text);
+    COPPICE_TRY(spend(value.size()));
     if (!is_quoted(part))
-      script.add_code(value.value());
+      script.add_code(value);
     else if (is_known)
-      script.add_value({part.source, value.value()});
+      script.add_value({part.source, value});
     else
       script.add_value({part.source, std::nullopt});
   }
-  auto quoted = script.quote_values();
-  if (!quoted)
-    return quoted.error();
+  auto quoted = COPPICE_TRY(script.quote_values());
   // That has limited the work so far. What counts is the filled text.
   spent_bytes_ = spent_before;
   std::string out;
-  auto next = quoted.value().begin();
+  auto next = quoted.begin();
   for (auto& part : parts) {
     auto* value = is_quoted(part) ? &*next++ : nullptr;
-    auto filled = !value || is_left(part, which)
-                    ? expand(part, destination::plain_text, which)
-                  : which == pass::job ? quote_braces(*value)
-                                       : std::move(*value);
-    if (auto okay = filled ? spend(filled.value().size()) : filled.error();
-        !okay)
-      return okay.error();
-    out += filled.value();
+    auto filled = COPPICE_TRY(!value || is_left(part, which)
+                                ? expand(part, destination::plain_text, which)
+                              : which == pass::job ? quote_braces(*value)
+                                                   : std::move(*value));
+    COPPICE_TRY(spend(filled.size()));
+    out += filled;
   }
   // Empty code beside an item must not make that item the whole script.
   if (which == pass::job
@@ -170,11 +160,9 @@ result<std::string> text_filler::expand(const text_part& x, destination where,
     return std::string{is_first ? x.source : x.text};
   if (is_left(x, which))
     return piece_placeholder(x);
-  auto value = look_up(x.text);
-  if (!value)
-    return value.error();
-  auto encoded = encode_for(x.keeps_slashes ? destination::url_path : where,
-                            value.value());
+  auto value = COPPICE_TRY(look_up(x.text));
+  auto encoded
+    = encode_for(x.keeps_slashes ? destination::url_path : where, value);
   if (!encoded)
     return error{ec::invalid_argument,
                  "the value of " + in_quotes(x.source)
@@ -192,10 +180,8 @@ bool text_filler::is_left(const text_part& x, pass which) const {
 result<std::string_view> text_filler::look_up(std::string_view name) {
   auto value = known_.find(name);
   if (value == known_.end()) {
-    auto found = source_(name);
-    if (!found)
-      return found.error();
-    value = known_.emplace(name, std::move(found.value())).first;
+    auto found = COPPICE_TRY(source_(name));
+    value = known_.emplace(name, std::move(found)).first;
   }
   return std::string_view{value->second};
 }

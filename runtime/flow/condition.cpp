@@ -6,8 +6,7 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/decimal.hpp"
 #include "runtime/text/spelling.hpp"
-
-#include <boost/algorithm/string/trim.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -300,17 +299,14 @@ check_condition(std::string_view text,
                 const std::function<bool(const std::string&)>& is_parameter) {
   auto names_one = [&](const operand& x) {
     return !x.is_quoted && is_parameter
-           && is_parameter(boost::algorithm::trim_copy_if(
-             x.text, [](char c) { return c == '$' || c == '{' || c == '}'; }));
+           && is_parameter(std::string{trim(x.text, "${}")});
   };
   auto lacks_braces = [&](const condition& x) {
     return are_fixed(x.left, x.right)
            && (names_one(x.left) || names_one(x.right));
   };
-  auto lists = parse_condition(text);
-  if (!lists)
-    return lists.error();
-  for (auto& all : lists.value())
+  auto lists = COPPICE_TRY(parse_condition(text));
+  for (auto& all : lists)
     for (auto& x : all)
       if (auto fault = lacks_braces(x) ? fixed_texts : fault_of(x);
           !fault.empty())
@@ -332,10 +328,8 @@ std::string condition_warning(std::string_view text) {
 
 result<bool> evaluate_condition(std::string_view text, text_filler& with,
                                 mixed_order rule) {
-  auto lists = parse_condition(text);
-  if (!lists)
-    return lists.error();
-  for (auto& all : lists.value()) {
+  auto lists = COPPICE_TRY(parse_condition(text));
+  for (auto& all : lists) {
     result<bool> found = true;
     for (auto x = all.begin(); x != all.end() && found && found.value(); ++x)
       found = evaluate(*x, with, rule);

@@ -3,8 +3,9 @@
 
 #include "runtime/flow/decimal.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <tuple>
 
 namespace coppice {
@@ -38,9 +39,7 @@ std::optional<int64_t> parse_exponent(std::string_view text) {
   auto digits = take_digits(text);
   if (digits.empty() || digits.size() > max_exponent_digits || !text.empty())
     return std::nullopt;
-  auto value = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), value);
-  return sign * value;
+  return sign * parse_number<int>(digits).value_or(0);
 }
 
 } // namespace

@@ -5,6 +5,7 @@
 
 #include "runtime/flow/condition.hpp"
 #include "runtime/flow/flow_values.hpp"
+#include "runtime/flow/job_chains.hpp"
 #include "runtime/flow/job_inputs.hpp"
 #include "runtime/flow/job_maker.hpp"
 #include "runtime/text/name_rule.hpp"
@@ -49,11 +50,9 @@ public:
   }
 
   result<flow_plan> plan() {
-    if (auto okay = name_jobs(); !okay)
-      return okay.error();
+    COPPICE_TRY(name_jobs());
     for (auto i = 0; i < flow_.jobs_size(); ++i)
-      if (auto okay = resolve(i); !okay)
-        return okay.error();
+      COPPICE_TRY(resolve(i));
     return put_in_order();
   }
 
@@ -94,7 +93,8 @@ private:
       auto found = places_.find(name);
       if (found == places_.end()) {
         auto meant = nearest(name, names_);
-        return bad_key(key_of(job, "after"),
+        auto is_each = std::ranges::count(job.each(), name) > 0;
+        return bad_key(key_of(job, is_each ? "each" : "after"),
                        "there is no job " + in_quotes(name)
                          + (meant.empty()
                               ? ""
@@ -227,18 +227,15 @@ result<flow_plan> order_jobs(const proto::Flow& x) {
 }
 
 result<flow_plan> plan_flow(const proto::Flow& x) {
-  if (auto okay = check_name(x.name()); !okay)
-    return okay.error();
+  COPPICE_TRY(check_name(x.name()));
   auto plan = order_jobs(x);
   if (!plan)
     return plan;
   for (auto& job : x.jobs())
-    if (auto okay = check_job(job); !okay)
-      return okay.error();
-  if (auto okay = check_job_inputs(x); !okay)
-    return okay.error();
-  if (auto okay = check_values(x, plan.value()); !okay)
-    return okay.error();
+    COPPICE_TRY(check_job(job));
+  COPPICE_TRY(check_job_chains(x, plan.value()));
+  COPPICE_TRY(check_job_inputs(x));
+  COPPICE_TRY(check_values(x, plan.value()));
   return plan;
 }
 

@@ -21,35 +21,31 @@ namespace coppice {
 
 namespace {
 
-/// Default time limit for a whole run.
-constexpr int64_t default_timeout_s = int64_t{7} * 24 * 3'600;
+/// Time limit for the runs of a flow that was stored without `Flow.timeout`.
+constexpr int64_t former_timeout_s = int64_t{7} * 24 * 3'600;
 
 /// Sorts the jobs of a flow topologically.
 result<proto::Flow> in_order(const proto::Flow& x) {
-  auto plan = plan_flow(x);
-  if (!plan)
-    return plan.error();
+  auto plan = COPPICE_TRY(plan_flow(x));
   auto out = x;
   out.clear_jobs();
-  for (auto& job : plan.value().jobs)
+  for (auto& job : plan.jobs)
     *out.add_jobs() = x.jobs(job.place);
   return out;
 }
 
 /// Copies the flows that the jobs of a run need into it.
 result<> add_nested(const flow_finder& find, proto::FlowRun& out) {
-  auto nested = nested_flows(out.flow(), find);
-  if (!nested)
-    return nested.error();
+  auto nested = COPPICE_TRY(nested_flows(out.flow(), find));
   size_t bytes = 0;
-  for (auto* x : nested.value())
+  for (auto* x : nested)
     bytes += x->ByteSizeLong();
   if (bytes > max_filled_bytes)
     return error{
       ec::invalid_argument,
       out.flow().name() + ": its nested flows have " + std::to_string(bytes)
         + " bytes; at most 32 MiB are allowed, whatever task.max_payload is"};
-  for (auto* x : nested.value()) {
+  for (auto* x : nested) {
     auto flow = in_order(*x);
     if (!flow)
       return error{flow.error().code, x->name() + ": " + flow.error().message};
@@ -63,8 +59,7 @@ result<> add_nested(const flow_finder& find, proto::FlowRun& out) {
 result<> set_parameters(const flow_parameters& given, proto::FlowRun& out) {
   auto& name = out.flow().name();
   auto& known = out.flow().parameters();
-  if (auto okay = check_parameter_names(out.flow(), given); !okay)
-    return okay;
+  COPPICE_TRY(check_parameter_names(out.flow(), given));
   auto find = [&](std::string_view x) -> result<std::string> {
     if (auto form = parse_date_form(x))
       return date_value(out, *form);
@@ -152,9 +147,7 @@ result<time_zone> zone_of(const proto::FlowRun& x) {
 result<proto::TaskSpec>
 start_flow(const proto::Flow& x, const flow_parameters& given,
            const run_time& scheduled, const flow_finder& find) {
-  auto flow = in_order(x);
-  if (!flow)
-    return flow.error();
+  auto flow = COPPICE_TRY(in_order(x));
   proto::TaskSpec out;
   out.set_product(product_of_flow(x.name()));
   out.set_name(x.name().substr(out.product().size() + 1));
@@ -164,16 +157,14 @@ start_flow(const proto::Flow& x, const flow_parameters& given,
   auto& total = *out.mutable_timeouts()->mutable_total();
   total = x.timeout();
   if (!x.has_timeout())
-    total.set_seconds(default_timeout_s);
+    total.set_seconds(former_timeout_s);
   auto& run = *out.mutable_flow();
-  *run.mutable_flow() = std::move(flow.value());
+  *run.mutable_flow() = std::move(flow);
   run.mutable_flow()->clear_trigger();
   run.mutable_scheduled()->set_seconds(scheduled.seconds);
   run.set_zone(scheduled.zone);
-  if (auto okay = set_parameters(given, run); !okay)
-    return okay.error();
-  if (auto okay = add_nested(find, run); !okay)
-    return okay.error();
+  COPPICE_TRY(set_parameters(given, run));
+  COPPICE_TRY(add_nested(find, run));
   set_keep(out);
   return out;
 }

@@ -8,6 +8,7 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_texts.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/dynamic_bitset.hpp>
 
@@ -94,15 +95,24 @@ private:
     // The first of the leading jobs waits for nothing.
     if (!job.after.empty() && job.leading == 0)
       common.set();
+    auto& each = flow_.jobs(job.place).each();
+    auto at_start = all;
     for (auto before : job.after) {
+      // The pieces of a job with `each` begin while those jobs run.
+      auto& name = flow_.jobs(plan_.jobs[before].place).name();
+      auto is_followed = contains(each, name);
+      at_start |= is_followed ? at_start_[before] : before_[before];
       all |= before_[before];
-      if (auto bit = bits_.find(before); bit != bits_.end())
+      if (auto bit = bits_.find(before); bit != bits_.end()) {
         all.set(bit->second);
+        if (!is_followed)
+          at_start.set(bit->second);
+      }
       common &= before_[before];
     }
     before_.push_back(std::move(all));
-    early_ = common;
-    return begins_early ? early_ : before_.back();
+    at_start_.push_back(begins_early ? std::move(common) : std::move(at_start));
+    return at_start_.back();
   }
 
   void check(const std::string& key, const std::string& text, bool has_pieces) {
@@ -170,7 +180,8 @@ private:
   /// Jobs that each job of the plan waits for, directly or not.
   std::vector<job_set> before_;
 
-  job_set early_;
+  /// Those of them that must have ended when it begins.
+  std::vector<job_set> at_start_;
 
   /// Jobs that must have ended when the value is needed.
   job_set ended_;
@@ -189,7 +200,7 @@ result<> check_new_text(const std::string& key, std::string_view text) {
   for (size_t i = 0; i + 1 < parts.size(); ++i) {
     auto rest = parts[i + 1].source;
     auto end = rest.find("}}");
-    auto inside = without_blanks(rest.substr(0, end));
+    auto inside = trim(rest.substr(0, end), space_or_tab);
     if (parts[i].source == "{{" && end != rest.npos
         && is_mistaken_date_form(inside))
       return error{ec::invalid_argument, key + ": " + mistaken_date(inside)};
@@ -213,21 +224,6 @@ result<> check_new_values(const proto::Flow& x) {
     check(key, command, false);
   }
   return okay;
-}
-
-bool has_date_arithmetic(std::string_view text) {
-  return std::ranges::any_of(cut_at_placeholders(text), [](auto& x) {
-    return x.is_name && x.text != "date" && x.text != "time"
-           && parse_date_form(x.text);
-  });
-}
-
-bool has_date_arithmetic(const proto::Flow& x) {
-  auto found = false;
-  visit_flow_texts(x, [&](auto&, auto& text, bool) {
-    found = found || has_date_arithmetic(text);
-  });
-  return found;
 }
 
 } // namespace coppice

@@ -23,9 +23,4 @@ result<> check_new_values(const proto::Flow& x);
 /// Does the same for one text, which is written at *key*.
 result<> check_new_text(const std::string& key, std::string_view text);
 
-/// Returns whether a date or time is shifted or formatted. Managers that do not
-/// know `scripts_format` would pass such a placeholder on as text.
-bool has_date_arithmetic(std::string_view text);
-bool has_date_arithmetic(const proto::Flow& x);
-
 } // namespace coppice

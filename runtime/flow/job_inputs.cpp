@@ -36,6 +36,10 @@ bool has_piece_placeholder(const std::string& path) {
 std::string input_error_text(const proto::FlowJob& of,
                              const proto::FileInput& x,
                              const jobs_by_name& jobs) {
+  if (x.is_row() && !(is_split(of) && x.job().empty()))
+    return in_quotes(x.path()) + " needs a job with 'table' or 'each'";
+  if (x.is_each() != (std::ranges::count(of.each(), x.job()) > 0))
+    return "is_each must be set exactly for the jobs in 'each'";
   if (x.job().empty())
     return x.is_split() ? "must be JOB:PATTERN, such as produce:parts/*" : "";
   auto source = jobs.find(x.job());
@@ -44,9 +48,9 @@ std::string input_error_text(const proto::FlowJob& of,
   if (source->second->flow().empty()
       && source->second->task().exec().files().outputs().empty())
     return "the job " + in_quotes(x.job()) + " has no 'output'";
-  if (is_split(of) && has_piece_placeholder(x.path()))
+  if (is_split(of) && !x.is_each() && has_piece_placeholder(x.path()))
     return "is the same for all pieces; to give each its own file, use "
-           "split_files";
+           "split_files or each";
   auto& all = of.task().exec().files().inputs();
   if (x.is_split()
       && (!of.split().empty()
@@ -58,6 +62,9 @@ std::string input_error_text(const proto::FlowJob& of,
 } // namespace
 
 void read_job_inputs(proto::FlowJob& x, int defaults) {
+  for (auto& job : x.each())
+    if (std::ranges::count(x.after(), job) == 0)
+      x.add_after(job);
   if (!has_files(x.task().exec()))
     return;
   auto& inputs
@@ -76,6 +83,7 @@ void read_job_inputs(proto::FlowJob& x, int defaults) {
     auto path = input.path().substr(colon + 1);
     input.set_path(path.empty() ? "." : path);
     input.set_job(job);
+    input.set_is_each(std::ranges::count(x.each(), job) > 0);
     if (std::ranges::count(x.after(), job) == 0)
       x.add_after(job);
   }

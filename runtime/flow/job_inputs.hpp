@@ -11,7 +11,8 @@
 namespace coppice {
 
 /// Parses the inputs of *x* that are written as JOB:PATH, and makes *x* wait
-/// for those jobs. An input from the defaults that names *x* itself is dropped.
+/// for those jobs and those in its `each`. An input from the defaults that
+/// names *x* itself is dropped.
 /// @param defaults Number of inputs that come from the defaults.
 void read_job_inputs(proto::FlowJob& x, int defaults);
 

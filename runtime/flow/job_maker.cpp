@@ -54,8 +54,8 @@ std::optional<int64_t> parse_time_of_day(const std::string& text) {
 
 result<proto::Split> make_split(const std::string& text, text_filler& with) {
   auto is_list = trim_json(text).starts_with('[') && is_json_value(text);
-  auto filled = is_list ? with.fill_json(text) : with.fill(text);
-  return filled ? parse_split(filled.value()) : filled.error();
+  auto filled = COPPICE_TRY(is_list ? with.fill_json(text) : with.fill(text));
+  return parse_split(filled);
 }
 
 proto::FlowJob with_changes(proto::FlowJob x,
@@ -133,18 +133,18 @@ job_maker::job_maker(proto::TaskSpec run, std::string id, size_t max_payload)
     max_bytes_(max_payload + spare_bytes),
     run_bytes_(run_.ByteSizeLong()),
     find_(finder_of(run_)) {
-  for (auto i = 0; i < run_.flow().jobs_size(); ++i)
-    places_.emplace(run_.flow().jobs(i).name(), static_cast<uint32_t>(i));
+  for (auto i = 0; i < run_.flow().jobs_size(); ++i) {
+    auto& x = run_.flow().jobs(i);
+    places_.emplace(x.name(), static_cast<uint32_t>(i));
+    followed_.insert(x.each().begin(), x.each().end());
+  }
 }
 
 result<std::vector<run_graph::rule>> job_maker::rules() const {
-  if (auto okay = check_flows_below(run_.flow(), find_); !okay)
-    return okay.error();
+  COPPICE_TRY(check_flows_below(run_.flow(), find_));
   std::vector<run_graph::rule> out;
-  auto plan = order_jobs(run_.flow());
-  if (!plan)
-    return plan.error();
-  for (auto& x : plan.value().jobs) {
+  auto plan = COPPICE_TRY(order_jobs(run_.flow()));
+  for (auto& x : plan.jobs) {
     auto& job = run_.flow().jobs(x.place);
     proto::Split single;
     single.set_count(1);
@@ -152,6 +152,9 @@ result<std::vector<run_graph::rule>> job_maker::rules() const {
     auto may_fail
       = job.may_fail() || (!is_split(job) && count_may_fail(single) > 0);
     out.push_back({std::move(x.after), job.run_if(), may_fail, x.leading});
+    for (auto& name : job.each())
+      if (auto found = places_.find(name); found != places_.end())
+        out.back().each.push_back(found->second);
   }
   return out;
 }
@@ -172,8 +175,8 @@ job_maker::make(uint32_t place, const job_end_reader& read, size_t& work,
                    places_.contains("item")};
   auto is_run = !job(place).flow().empty();
   auto out = changes.empty() || is_run
-               ? make_job(job(place), with)
-               : make_job(with_changes(job(place), changes), with);
+               ? make_job(job(place), read, with)
+               : make_job(with_changes(job(place), changes), read, with);
   if (out && out.value() && is_run)
     for (auto& x : changes)
       apply_change(x, *out.value());
@@ -197,16 +200,14 @@ result<> job_maker::fill_change(proto::SpecChange& x,
 }
 
 result<std::optional<proto::TaskSpec>>
-job_maker::make_job(const proto::FlowJob& x, text_filler& with) const {
-  auto made = x.flow().empty() ? make_task(x, with) : make_run(x, with);
-  if (!made)
-    return made.error();
-  auto& out = made.value();
+job_maker::make_job(const proto::FlowJob& x, const job_end_reader& read,
+                    text_filler& with) const {
+  auto out = COPPICE_TRY(x.flow().empty() ? make_task(x, read, with)
+                                          : make_run(x, with));
   out.set_name(x.name());
   if (x.run_if() == proto::ALWAYS && !out.timeouts().has_total())
     out.mutable_timeouts()->mutable_total()->set_seconds(always_timeout_s);
-  if (auto okay = set_start(x, out); !okay)
-    return okay.error();
+  COPPICE_TRY(set_start(x, out));
   return std::optional{std::move(out)};
 }
 
@@ -232,18 +233,19 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
     return bad_input("there is no flow " + in_quotes(x.flow()));
   flow_parameters given;
   for (auto& [name, text] : x.with()) {
-    auto filled = with.fill(text);
-    if (!filled)
-      return filled.error();
-    given[name] = std::move(filled.value());
+    auto filled = COPPICE_TRY(with.fill(text));
+    given[name] = std::move(filled);
   }
   auto made = start_flow(*flow, given,
                          {run_.scheduled().seconds(), run_.zone()}, find_);
-  if (made)
+  if (made) {
     made.value().mutable_flow()->set_event(run_.event());
+    made.value().mutable_flow()->set_fresh(run_.fresh());
+  }
   if (made && made.value().priority() == 0)
     made.value().set_priority(priority_);
-  if (made && x.run_if() == proto::ALWAYS && !flow->has_timeout())
+  if (made && x.run_if() == proto::ALWAYS
+      && to_milliseconds(flow->timeout()).count() == 0)
     made.value().mutable_timeouts()->clear_total();
   if (made && !run_as_.owner().empty())
     *made.value().mutable_run_as() = run_as_;
@@ -253,6 +255,7 @@ result<proto::TaskSpec> job_maker::make_run(const proto::FlowJob& x,
 }
 
 result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
+                                             const job_end_reader& read,
                                              text_filler& with) const {
   auto out = x.task();
   out.set_product(product_);
@@ -263,24 +266,41 @@ result<proto::TaskSpec> job_maker::make_task(const proto::FlowJob& x,
     out.set_priority(priority_);
   out.clear_split();
   add_script_variables(run_.flow(), out);
-  if (!x.split().empty()) {
-    auto split = make_split(x.split(), with);
-    if (!split)
-      return split.error();
-    if (split.value().count() > 0
-        && out.exec().script().find("COPPICE_ITEM") != std::string::npos)
-      return error{ec::invalid_argument,
-                   "split: is a number of pieces, so the script gets no "
-                   "COPPICE_ITEM; give a JSON list"};
-    *out.mutable_split() = std::move(split.value());
-  }
   if (is_split(x))
-    out.mutable_split()->set_max_failed(x.task().split().max_failed());
+    *out.mutable_split() = COPPICE_TRY(split_of(x, read, with));
+  if (out.split().count() > 0 && out.split().stored_items().empty()
+      && out.exec().script().contains(item_variable))
+    return bad_input("split: is a number of pieces, so the script gets no "
+                     "COPPICE_ITEM; give a JSON list");
   using pass = text_filler::pass;
-  if (auto okay
-      = with.fill_payload(out, out.has_split() ? pass::job : pass::only);
-      !okay)
-    return okay.error();
+  COPPICE_TRY(with.fill_payload(out, out.has_split() ? pass::job : pass::only));
+  return out;
+}
+
+result<proto::Split> job_maker::split_of(const proto::FlowJob& x,
+                                         const job_end_reader& read,
+                                         text_filler& with) const {
+  auto& own = x.task().split();
+  // With `split_files`, the items come when the inputs are gathered.
+  proto::Split out;
+  if (!x.each().empty()) {
+    auto first = places_.find(x.each(0));
+    auto end = first == places_.end() ? job_end{} : read(first->second, false);
+    if (!end.read_split)
+      return bad_input("each: the job " + in_quotes(x.each(0))
+                       + " has no pieces");
+    out = end.read_split();
+  } else if (!x.split().empty()) {
+    out = COPPICE_TRY(make_split(x.split(), with));
+  } else if (!own.stored_items().empty()) {
+    out.set_stored_items(own.stored_items());
+    out.set_count(own.count());
+  }
+  if (x.each().empty())
+    out.set_piece_name(own.piece_name());
+  out.set_max_failed(own.max_failed());
+  *out.mutable_each() = x.each();
+  out.set_is_followed(followed_.contains(x.name()));
   return out;
 }
 
@@ -290,10 +310,7 @@ result<> job_maker::set_start(const proto::FlowJob& x,
   if (text.empty())
     return ok();
   if (auto time = parse_time_of_day(text)) {
-    auto zone = zone_of(run_);
-    if (!zone)
-      return zone.error();
-    auto& clock = zone.value();
+    auto clock = COPPICE_TRY(zone_of(run_));
     auto scheduled = run_.scheduled().seconds();
     auto local = clock.to_local(scheduled);
     auto today = local - local % job_day_s;
@@ -302,10 +319,8 @@ result<> job_maker::set_start(const proto::FlowJob& x,
       at < scheduled ? clock.from_local(today + job_day_s + *time) : at);
     return ok();
   }
-  auto pause = parse_duration(text);
-  if (!pause)
-    return pause.error();
-  *out.mutable_delay() = to_proto(pause.value());
+  auto pause = COPPICE_TRY(parse_duration(text));
+  *out.mutable_delay() = to_proto(pause);
   return ok();
 }
 

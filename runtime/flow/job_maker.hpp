@@ -14,6 +14,7 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,10 @@ struct job_end {
   std::string result_lost{};
   /// Id of the job.
   std::string id{};
+
+  /// Reads the split in the job's stored spec, for the jobs that follow it with
+  /// `each`. Null if the job has no pieces. The job need not have ended.
+  std::function<proto::Split()> read_split{};
 };
 
 /// Returns the outcome of a job by its index in the flow.
@@ -84,6 +89,7 @@ private:
   class values;
 
   result<std::optional<proto::TaskSpec>> make_job(const proto::FlowJob& x,
+                                                  const job_end_reader& read,
                                                   text_filler& with) const;
 
   result<bool> is_needed(const proto::FlowJob& x, text_filler& with) const;
@@ -92,7 +98,12 @@ private:
                                    text_filler& with) const;
 
   result<proto::TaskSpec> make_task(const proto::FlowJob& x,
+                                    const job_end_reader& read,
                                     text_filler& with) const;
+
+  result<proto::Split> split_of(const proto::FlowJob& x,
+                                const job_end_reader& read,
+                                text_filler& with) const;
 
   /// Adds the ids of the jobs whose outputs are inputs, if they have any yet.
   void name_sources(const job_end_reader& read, proto::TaskFiles& x) const;
@@ -122,6 +133,9 @@ private:
 
   /// Indexes of the jobs by name.
   std::map<std::string_view, uint32_t> places_;
+
+  /// Jobs that others name in `each`.
+  std::set<std::string_view> followed_;
 };
 
 /// Checks when a job may begin: "10m" after the jobs before it, or at "06:00".

@@ -3,10 +3,12 @@
 
 #include "runtime/flow/job_options.hpp"
 
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/text/name_rule.hpp"
 
 #include <algorithm>
 #include <string>
+#include <utility>
 
 namespace coppice {
 
@@ -35,12 +37,18 @@ std::string variable_for(const proto::Flow& flow,
 }
 
 void add_script_variables(const proto::Flow& flow, proto::TaskSpec& task) {
+  // No key has the id of a task, so work that reads it is reused in no other
+  // run.
+  if (task.reuse() && gets_variable(task, "COPPICE_TASK_ID"))
+    (*task.mutable_exec()->mutable_env())["COPPICE_RUN"] = "{{run}}";
   if (task.exec().script().empty())
     return;
   auto& env = *task.mutable_exec()->mutable_env();
-  env.insert({"COPPICE_DATE", "{{date}}"});
-  env.insert({"COPPICE_TIME", "{{time}}"});
-  env.insert({"COPPICE_RUN", "{{run}}"});
+  for (auto [name, value] : {std::pair{"COPPICE_DATE", "{{date}}"},
+                             {"COPPICE_TIME", "{{time}}"},
+                             {"COPPICE_RUN", "{{run}}"}})
+    if (gets_variable(task, name))
+      env.insert({name, value});
   for (auto& [parameter, ignored] : flow.parameters())
     if (auto name = variable_for(flow, parameter); !name.empty())
       env.insert({name, "{{" + parameter + "}}"});

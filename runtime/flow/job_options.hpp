@@ -17,7 +17,7 @@ std::string variable_for(const proto::Flow& flow, const std::string& parameter);
 
 /// Adds variables with placeholders to the environment of a script: the flow's
 /// parameters, and the date, time and id of the run. Variables that the job
-/// sets itself are kept. Does nothing if *task* has no script.
+/// sets itself are kept. See `gets_variable` for jobs with `reuse`.
 void add_script_variables(const proto::Flow& flow, proto::TaskSpec& task);
 
 /// Applies `FlowJob::options` to the nested run of that job.

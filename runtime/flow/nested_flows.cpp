@@ -58,16 +58,13 @@ public:
       sum.dependencies += static_cast<size_t>(job.after_size());
       if (job.flow().empty())
         continue;
-      auto inner = enter(x, job);
-      if (!inner)
-        return inner;
-      sum.runs += 1 + inner.value().runs;
-      sum.jobs += inner.value().jobs;
-      sum.dependencies += inner.value().dependencies;
+      auto inner = COPPICE_TRY(enter(x, job));
+      sum.runs += 1 + inner.runs;
+      sum.jobs += inner.jobs;
+      sum.dependencies += inner.dependencies;
     }
     flow_path_.pop_back();
-    if (auto okay = check_run_size(x.name(), sum); !okay)
-      return okay.error();
+    COPPICE_TRY(check_run_size(x.name(), sum));
     return sum;
   }
 
@@ -112,8 +109,7 @@ private:
 result<std::vector<const proto::Flow*>> nested_flows(const proto::Flow& x,
                                                      const flow_finder& find) {
   std::vector<const proto::Flow*> out;
-  if (auto size = nesting_walk{find, out}.measure(x); !size)
-    return size.error();
+  COPPICE_TRY(nesting_walk{find, out}.measure(x));
   return out;
 }
 

@@ -43,10 +43,8 @@ std::string render_date(const time_zone& zone, int64_t moment,
 } // namespace
 
 result<std::string> date_value(const proto::FlowRun& run, const date_form& x) {
-  auto zone = zone_of(run);
-  if (!zone)
-    return zone.error();
-  return render_date(zone.value(), run.scheduled().seconds(), x);
+  auto zone = COPPICE_TRY(zone_of(run));
+  return render_date(zone, run.scheduled().seconds(), x);
 }
 
 result<std::string> date_value_in_job(const proto::FlowRun& run,
@@ -54,10 +52,7 @@ result<std::string> date_value_in_job(const proto::FlowRun& run,
   auto own = run.parameters().find(std::string{x.base});
   if (own == run.parameters().end())
     return date_value(run, x);
-  auto zone = zone_of(run);
-  if (!zone)
-    return zone.error();
-  auto& clock = zone.value();
+  auto clock = COPPICE_TRY(zone_of(run));
   auto moment = clock.parse(own->second);
   if (!moment && x.base == "time")
     moment = clock.parse(clock.format(run.scheduled().seconds(), "%Y-%m-%dT")

@@ -14,6 +14,8 @@ run_graph::run_graph(std::vector<rule> rules) : nodes_(rules.size()) {
   for (uint32_t i = 0; i < rules.size(); ++i) {
     for (auto before : rules[i].after)
       nodes_[before].followers.push_back(i);
+    for (auto before : rules[i].each)
+      nodes_[before].is_followed = true;
     nodes_[i].what = std::move(rules[i]);
   }
 }
@@ -91,10 +93,10 @@ void run_graph::tally(uint32_t job, int sign) {
   auto now = x.now == standing::live ? standing::undecided : x.now;
   leaders_.standings[static_cast<size_t>(now)] += sign;
   leaders_.outdated += x.up_to_date ? 0 : sign;
-  auto& in_round = leaders_.rounds[x.record.round];
+  auto& in_round = leaders_.rounds[x.record.last_run()];
   in_round += sign;
   if (in_round == 0)
-    leaders_.rounds.erase(x.record.round);
+    leaders_.rounds.erase(x.record.last_run());
 }
 
 std::vector<job_decision> run_graph::decide(size_t limit) {
@@ -173,8 +175,13 @@ bool run_graph::is_up_to_date(const node& x) const {
     return false;
   if (auto all = leaders_of(x); !all.up_to_date || all.last_round > own.round)
     return false;
+  // A row may have changed in a cell that only this job reads.
+  if (std::ranges::any_of(x.what.each, [&](uint32_t i) {
+        return nodes_[i].record.pieces_round > own.round;
+      }))
+    return false;
   return std::all_of(x.what.after.begin(), x.what.after.end(), [&](uint32_t i) {
-    return nodes_[i].up_to_date && nodes_[i].record.round <= own.round;
+    return nodes_[i].up_to_date && nodes_[i].record.last_run() <= own.round;
   });
 }
 
@@ -189,15 +196,37 @@ run_graph::standing run_graph::judge(const node& x) const {
   return own.round >= run_.anew && counts ? face_value(x) : standing::undecided;
 }
 
+bool run_graph::is_wait_over(const node& x) const {
+  auto& own = x.record;
+  auto has_begun = [&](uint32_t i) {
+    auto& job = nodes_[i].record;
+    // If that job ends with the same outputs, a success of *x* still counts.
+    auto may_stay = job.is_compared && own.state == proto::SUCCEEDED
+                    && own.wish == proto::NO_WISH;
+    return job.state == proto::LEASED && job.round == run_.round && !may_stay
+           && std::ranges::count(x.what.each, i) > 0;
+  };
+  auto live = x.before[static_cast<size_t>(standing::live)];
+  auto begun
+    = x.what.each.empty() ? 0 : std::ranges::count_if(x.what.after, has_begun);
+  return !follows(x, standing::undecided) && std::cmp_equal(live, begun);
+}
+
 bool run_graph::goes_on(const node& x) const {
   auto& own = x.record;
+  auto& each = x.what.each;
   auto failed = own.state == proto::FAILED || own.state == proto::CANCELLED
                 || own.state == proto::TIMED_OUT;
-  auto may = own.wish == proto::GO_ON || (failed && own.wish == proto::NO_WISH);
+  // With `each`, every piece is compared with the pieces that it follows.
+  auto has_pieces = !each.empty() && coppice::has_ended(own.state)
+                    && own.reason != proto::LEFT_OUT && is_wait_over(x);
+  auto may = own.wish == proto::GO_ON
+             || ((failed || has_pieces) && own.wish == proto::NO_WISH);
   return may && own.round >= run_.anew && leaders_of(x).last_round <= own.round
-         && std::all_of(
-           x.what.after.begin(), x.what.after.end(),
-           [&](uint32_t i) { return nodes_[i].record.round <= own.round; });
+         && std::ranges::all_of(x.what.after, [&](uint32_t i) {
+              return nodes_[i].record.last_run() <= own.round
+                     || std::ranges::count(each, i) > 0;
+            });
 }
 
 bool run_graph::is_decided(const node& x, job_decision& out) const {
@@ -205,9 +234,23 @@ bool run_graph::is_decided(const node& x, job_decision& out) const {
     out.skipped = why;
     return true;
   };
-  auto over = !follows(x, standing::undecided) && !follows(x, standing::live);
+  auto over = is_wait_over(x);
   auto bad = follows(x, standing::bad);
   out.anew = !goes_on(x);
+  if (!x.what.each.empty()) {
+    auto has = [&](standing what) {
+      return std::ranges::any_of(
+        x.what.each, [&](uint32_t i) { return nodes_[i].now == what; });
+    };
+    if (run_.cancelled)
+      return skip(proto::CANCEL_REQUESTED);
+    if (!over)
+      return false;
+    if (has(standing::bad))
+      return skip(proto::FAILED_BEFORE);
+    if (has(standing::unneeded))
+      return skip(proto::NOT_NEEDED);
+  }
   if (x.what.run_if == proto::ALWAYS)
     return over && (run_.cancelled_now ? skip(proto::CANCEL_REQUESTED) : true);
   if (run_.cancelled)
@@ -235,6 +278,21 @@ bool run_graph::is_decided(const node& x, job_decision& out) const {
 }
 
 // -- properties ---------------------------------------------------------------
+
+std::vector<uint32_t> run_graph::later_steps(uint32_t job, size_t limit) const {
+  std::vector<uint32_t> out;
+  std::set<uint32_t> open;
+  for (auto at = job; out.size() < limit; out.push_back(at)) {
+    for (auto follower : nodes_[at].followers)
+      if (auto& each = nodes_[follower].what.each;
+          !each.empty() && std::ranges::max(each) == at)
+        open.insert(follower);
+    if (open.empty())
+      break;
+    at = open.extract(open.begin()).value();
+  }
+  return out;
+}
 
 std::vector<uint32_t> run_graph::failed() const {
   std::vector<uint32_t> out;

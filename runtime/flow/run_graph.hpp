@@ -24,6 +24,18 @@ struct job_record {
   uint32_t round = 0;
   /// What users have asked of it since.
   proto::JobWish wish = proto::NO_WISH;
+  /// An earlier round in which it ended with the same outputs and result; 0 if
+  /// there is none.
+  uint32_t same_since = 0;
+  /// Whether *same_since* may be set when it ends.
+  bool is_compared = false;
+  /// The round in which it got its pieces, if those have turns.
+  uint32_t pieces_round = 0;
+
+  /// Returns the round in which it last counted as run.
+  uint32_t last_run() const {
+    return same_since != 0 ? same_since : round;
+  }
 
   bool operator==(const job_record&) const = default;
 };
@@ -57,6 +69,8 @@ struct job_decision {
 ///
 /// A job is up to date, as in `make`, if it ended well, and all before it are
 /// up to date and from no later round. Only others are decided on again.
+///
+/// A job with `each` gets its turn as soon as those jobs have begun.
 class run_graph {
 public:
   /// Rule of a job. Jobs are ordered: each comes after those it waits for.
@@ -67,6 +81,8 @@ public:
     /// It also waits for this many jobs from the first on. All later jobs have
     /// the same number, and those jobs themselves have 0.
     uint32_t leading = 0;
+    /// The jobs in *after* whose pieces it follows, in the order of `each`.
+    std::vector<uint32_t> each{};
   };
 
   explicit run_graph(std::vector<rule> rules);
@@ -103,6 +119,19 @@ public:
     return nodes_[job].record;
   }
 
+  const rule& rule_of(uint32_t job) const {
+    return nodes_[job].what;
+  }
+
+  /// Returns whether another job names this one in `each`.
+  bool is_followed(uint32_t job) const {
+    return nodes_[job].is_followed;
+  }
+
+  /// Returns the first *limit* jobs that follow *job* with `each`, directly or
+  /// not. A job with several jobs in `each` belongs to the last of them.
+  std::vector<uint32_t> later_steps(uint32_t job, size_t limit) const;
+
   size_t size() const {
     return nodes_.size();
   }
@@ -118,6 +147,7 @@ private:
     standing now = standing::undecided;
     /// Whether it is up to date, as defined for the class.
     bool up_to_date = false;
+    bool is_followed = false;
     /// Number of jobs before it, by standing.
     std::array<uint32_t, 5> before{};
   };
@@ -169,6 +199,10 @@ private:
 
   /// Returns whether the rule of *x* is decided, and how.
   bool is_decided(const node& x, job_decision& out) const;
+
+  /// Returns whether all jobs before *x* have ended, apart from those in its
+  /// `each` that have begun.
+  bool is_wait_over(const node& x) const;
 
   bool goes_on(const node& x) const;
 

@@ -8,6 +8,7 @@
 #include "runtime/spec/script.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -72,7 +73,7 @@ std::string_view find_near_miss(std::string_view text,
                                 bool is_path = false) {
   auto is_opened = false;
   for (auto& part : cut_at_placeholders(text, is_path)) {
-    auto rest = without_blanks(part.source);
+    auto rest = trim(part.source, space_or_tab);
     auto name = rest.substr(0, rest.find_first_of(" \t:|[(+"));
     if (is_opened && !part.is_name
         && (is_known(name) || is_known(name.substr(0, name.find('.')))))

@@ -44,8 +44,8 @@ failure_evidence::failure_evidence(size_t min_failures)
 bool failure_evidence::failed(const failure& x, time_point now) {
   auto& own = touch(x.node, now);
   auto previous = std::exchange(own.failed_at, now).value_or(now);
-  // With a single node to run on, there is nothing to compare.
-  auto is_comparable = min_failures_ > 0 && x.able.size() > 1;
+  // If the task has no choice of nodes, there is nothing to compare.
+  auto is_comparable = min_failures_ > 0 && x.able.size() > x.nodes;
   if (is_comparable) {
     auto& past = own.products[x.task.product];
     ++past.streak;
@@ -64,8 +64,7 @@ bool failure_evidence::failed(const failure& x, time_point now) {
     add(x, std::move(*found), now);
     return false;
   }
-  return !is_retry && x.able.size() > x.nodes
-         && history_of(x.node, x.task.product).streak >= min_failures_
+  return !is_retry && history_of(x.node, x.task.product).streak >= min_failures_
          && !fails_elsewhere(x, now);
 }
 

@@ -7,7 +7,7 @@
 #include "runtime/health/health_limits.hpp"
 #include "runtime/health/observer_clock.hpp"
 #include "runtime/health/suspicion.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 
 #include <chrono>
 #include <cstddef>

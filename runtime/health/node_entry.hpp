@@ -5,7 +5,7 @@
 
 #include "proto/regeneration.pb.h"
 #include "runtime/health/list_version.hpp"
-#include "runtime/task/worker_key.hpp"
+#include "runtime/lease/worker_key.hpp"
 
 #include <cstdint>
 #include <optional>

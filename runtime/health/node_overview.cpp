@@ -21,6 +21,7 @@ void add_work(proto::Node& out, proto::Node& work) {
     return; // The leases are those of another start.
   out.set_connected(work.connected());
   out.set_leased(work.leased());
+  out.set_unsent_logs(work.unsent_logs());
   out.set_heard_ms(std::max(out.heard_ms(), work.heard_ms()));
 }
 

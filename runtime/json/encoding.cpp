@@ -4,28 +4,12 @@
 #include "runtime/json/encoding.hpp"
 
 #include "runtime/json/json_syntax.hpp"
-#include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 namespace coppice {
 
 namespace {
-
-std::string hex_of_byte(char c) {
-  constexpr auto digits = "0123456789ABCDEF";
-  auto byte = static_cast<unsigned char>(c);
-  return {digits[byte / 16], digits[byte % 16]};
-}
-
-std::string for_url(std::string_view x, const char* plain) {
-  std::string out;
-  for (auto c : x)
-    if (is_name({&c, 1}, 1, plain))
-      out += c;
-    else
-      out.append("%").append(hex_of_byte(c));
-  return out;
-}
 
 std::string for_json_string(std::string_view x) {
   constexpr std::string_view special = "\"\\\b\f\n\r\t";
@@ -35,7 +19,7 @@ std::string for_json_string(std::string_view x) {
     if (auto i = special.find(c); i != std::string_view::npos)
       out += {'\\', letters[i]};
     else if (static_cast<unsigned char>(c) < ' ')
-      out.append("\\u00").append(hex_of_byte(c));
+      out.append("\\u00").append(to_upper(to_hex({&c, 1})));
     else
       out += c;
   return out;
@@ -65,9 +49,9 @@ std::optional<std::string> encode_for(destination where,
     case destination::plain_text:
       return std::string{value};
     case destination::url:
-      return for_url(value, "._-~");
+      return percent_encode(value);
     case destination::url_path:
-      return for_url(value, "._-~/");
+      return percent_encode(value, "._-~/");
     case destination::json_string:
       return for_json_string(value);
     case destination::json_value:

@@ -159,15 +159,13 @@ result<> check_json_depth(std::string_view json) {
 
 result<std::vector<json_time>> check_json_shape(std::string_view json,
                                                 const Descriptor& type) {
-  if (auto okay = check_json_depth(json); !okay)
-    return okay.error();
+  COPPICE_TRY(check_json_depth(json));
   if (type.file() == google::protobuf::Value::descriptor()->file())
     return std::vector<json_time>{};
   json_walker walker{type};
   for (std::string_view previous; !json.empty();) {
     auto token = take_json_token(json);
-    if (auto okay = walker.add(token, std::exchange(previous, token)); !okay)
-      return okay.error();
+    COPPICE_TRY(walker.add(token, std::exchange(previous, token)));
   }
   return walker.take_times();
 }

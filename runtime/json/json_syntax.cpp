@@ -3,6 +3,8 @@
 
 #include "runtime/json/json_syntax.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <algorithm>
 #include <string>
 
@@ -118,8 +120,7 @@ private:
 } // namespace
 
 std::string_view trim_json(std::string_view x) {
-  x.remove_prefix(std::min(x.find_first_not_of(json_blanks), x.size()));
-  return x.substr(0, x.find_last_not_of(json_blanks) + 1);
+  return trim(x, json_blanks);
 }
 
 bool is_json_value(std::string_view x) {

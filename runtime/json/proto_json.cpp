@@ -7,7 +7,6 @@
 #include "runtime/json/json_types.hpp"
 #include "runtime/text/date_time.hpp"
 #include "runtime/text/duration.hpp"
-#include "runtime/text/text_decoder.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <google/protobuf/util/json_util.h>
@@ -76,15 +75,12 @@ std::string to_json(const google::protobuf::Message& x) {
   return result;
 }
 
-result<> from_json(std::string_view json, google::protobuf::Message& x) {
-  auto text = decode_text(json);
+result<> from_json(std::string_view text, google::protobuf::Message& x) {
   if (auto valid = first_invalid_utf8(text); valid != text.size())
     return error{ec::invalid_argument,
                  "invalid UTF-8 at byte " + std::to_string(valid + 1)};
-  auto times = check_json_shape(text, *x.GetDescriptor());
-  if (!times)
-    return times.error();
-  auto spelled = spell_times(text, times.value());
+  auto times = COPPICE_TRY(check_json_shape(text, *x.GetDescriptor()));
+  auto spelled = spell_times(text, times);
   json_types types{spelled};
   std::string bytes;
   auto status = pb::JsonToBinaryString(

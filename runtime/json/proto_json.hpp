@@ -16,10 +16,10 @@ namespace coppice {
 /// without fields that have their default value.
 std::string to_json(const google::protobuf::Message& x);
 
-/// Parses *x* from protobuf JSON in UTF-8 or UTF-16, strictly: unknown fields
-/// are refused. Durations may also be written as for `parse_duration`.
-/// @returns `invalid_argument` with a reason of one line; it may quote *json*,
+/// Parses *x* from protobuf JSON in UTF-8, strictly: unknown fields are
+/// refused. Durations may also be written as for `parse_duration`.
+/// @returns `invalid_argument` with a reason of one line; it may quote *text*,
 ///          control characters included.
-result<> from_json(std::string_view json, google::protobuf::Message& x);
+result<> from_json(std::string_view text, google::protobuf::Message& x);
 
 } // namespace coppice

@@ -7,8 +7,8 @@
 #include "proto/command.pb.h"
 #include "runtime/batch.hpp"
 #include "runtime/lease/lease_book.hpp"
+#include "runtime/lease/report_batch.hpp"
 #include "runtime/task/attempt_key.hpp"
-#include "runtime/task/report_batch.hpp"
 
 #include <chrono>
 #include <cstdint>

@@ -66,7 +66,7 @@ item_type judgement(const attempt_key& key, const lease_book::held& x,
     *item.mutable_progress() = x.progress;
   if (x.output)
     *item.mutable_output() = *x.output;
-  if (x.resumed_bytes >= 0)
+  if (x.resumed_bytes >= 0 || x.started_ms != 0)
     item.set_resumed_bytes(x.resumed_bytes);
   item.set_checkpoint_refused(x.checkpoint_refused);
   item.set_peak_memory_bytes(x.peak_bytes);

@@ -4,6 +4,7 @@
 #include "runtime/lease/lease_book.hpp"
 
 #include "runtime/invariant.hpp"
+#include "runtime/lease/lease_rules.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -80,8 +81,6 @@ void lease_book::change_limits(const attempt_key& key, clocks limits,
   limits.stop = x.facts.limits.stop;
   if (limits.stall != x.facts.limits.stall)
     x.changed = at;
-  if (limits.warn_after > x.facts.limits.warn_after)
-    x.is_warned = false;
   set_clocks(x, limits, total_left, at);
   schedule(key, x);
 }
@@ -157,18 +156,12 @@ void lease_book::started(const attempt_key& key, int64_t started_ms,
 }
 
 void lease_book::running(const attempt_key& key,
-                         std::chrono::milliseconds so_far, time_point now,
-                         bool is_delegated) {
+                         std::chrono::milliseconds so_far, time_point now) {
   auto i = entries_.find(key);
-  if (i == entries_.end())
+  if (i == entries_.end() || i->second.running_since)
     return;
   auto& x = i->second;
-  // Another version of the worker may have adopted the command.
-  if (std::exchange(x.facts.is_limit_delegated, is_delegated) == is_delegated
-      && x.running_since)
-    return;
-  if (!x.running_since)
-    x.running_since = to_book(now) - clamp_lease_timeout(so_far);
+  x.running_since = to_book(now) - clamp_lease_timeout(so_far);
   if (x.facts.limits.attempt.count() > 0)
     schedule(key, x);
 }
@@ -467,13 +460,8 @@ lease_book::deadline lease_book::next_deadline(const entry& x) const {
   if (limits.stall.count() > 0 && stalls < result.at)
     result = {stalls, proto::STALLED};
   if (auto end = end_of_attempt(x);
-      x.running_since && end != never && !x.facts.is_limit_delegated) {
-    auto warns = !limits.warn_signal.empty() && !x.is_warned && end > now_;
-    auto at
-      = warns ? *x.running_since + clamp_lease_timeout(limits.warn_after) : end;
-    if (at < result.at)
-      result = {at, proto::ATTEMPT_TIMEOUT, warns};
-  }
+      end < result.at && client_of(x.facts.worker.node))
+    result = {end, proto::ATTEMPT_TIMEOUT};
   // On a tie, prefer the total timeout, which allows no retry.
   if (x.total <= result.at)
     result = {x.total, proto::TOTAL_TIMEOUT};
@@ -494,11 +482,6 @@ lease_book::expiry lease_book::expire(const attempt_key& key, entry& x,
   auto& facts = x.facts;
   auto reason = passed.reason;
   COPPICE_ASSERT(!facts.ended);
-  if (passed.is_warning) {
-    x.is_warned = true;
-    schedule(key, x);
-    return {key, facts.worker, reason, false, true};
-  }
   facts.ended = facts.stopping || reason == proto::LEASE_EXPIRED;
   if (!facts.ended) {
     facts.stopping = reason;

@@ -5,9 +5,9 @@
 
 #include "proto/cluster.pb.h"
 #include "proto/task.pb.h"
+#include "runtime/lease/worker_key.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/clocks.hpp"
-#include "runtime/task/worker_key.hpp"
 
 #include <chrono>
 #include <cstdint>
@@ -65,8 +65,6 @@ public:
     /// must be asked to stop it; if it is not erased within
     /// `lease_limits::stop_grace`, it is reported again as final.
     bool final;
-    /// The attempt continues, and must get its `clocks::warn_signal`.
-    bool is_warning = false;
 
     bool operator==(const expiry&) const = default;
   };
@@ -83,8 +81,6 @@ public:
     int64_t started_ms = 0;
     /// Whether an earlier leader leased it, and may know of a start.
     bool adopted = false;
-    /// Its worker enforces `clocks::attempt` and sends the warning.
-    bool is_limit_delegated = false;
     /// Last progress that was reported.
     proto::Progress progress;
     /// See `AttemptReport`.
@@ -157,10 +153,10 @@ public:
   void started(const attempt_key& key, int64_t started_ms, time_point now);
 
   /// Records that the command of *key* has been running for *so_far*, which
-  /// starts its attempt clock. The first report counts.
-  /// @param is_delegated See `held::is_limit_delegated`.
+  /// starts its attempt clock. The first report counts. A node enforces that
+  /// clock itself, so it only runs out for a scheduling client.
   void running(const attempt_key& key, std::chrono::milliseconds so_far,
-               time_point now, bool is_delegated = false);
+               time_point now);
 
   /// Records progress. The stall clock restarts if it differs from the last one
   /// in more than its time. Unknown keys are ignored.
@@ -278,13 +274,11 @@ private:
     book_time wake;
     /// Start of the attempt clock.
     std::optional<book_time> running_since;
-    bool is_warned = false;
   };
 
   struct deadline {
     book_time at;
     proto::Reason reason;
-    bool is_warning = false;
   };
 
   // -- member functions -------------------------------------------------------

@@ -12,10 +12,10 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <set>
 #include <utility>
 
@@ -131,15 +131,11 @@ result<attempt_key> parse_lease_id(std::string_view text) {
   auto dot = text.rfind('.');
   auto number = text.substr(dot == text.npos ? text.size() : dot + 1);
   auto task = parse_task_id(text.substr(0, dot));
-  attempt_key key;
-  auto* end = number.data() + number.size();
-  auto [rest, code] = std::from_chars(number.data(), end, key.attempt);
-  if (!task || number.empty() || number.front() == '0' || code != std::errc{}
-      || rest != end)
+  auto attempt = parse_number<uint32_t>(number);
+  if (!task || !attempt || number.front() == '0')
     return invalid("'" + clean_utf8(text, max_name_bytes)
                    + "' is not the id of a lease; one looks like 1.1.42.1");
-  key.task = task.value();
-  return key;
+  return attempt_key{task.value(), *attempt};
 }
 
 std::string client_node(std::string_view client) {
@@ -194,13 +190,12 @@ result<> check_lease_request(const proto::LeaseTasksRequest& x) {
     return invalid("'wait' is at most 20s");
   if (x.request_id().size() > max_name_bytes)
     return invalid("the id of a request has at most 64 bytes");
-  auto okay = check_queue_request(x);
-  return okay ? check_kind_defaults(x) : okay;
+  COPPICE_TRY(check_queue_request(x));
+  return check_kind_defaults(x);
 }
 
 result<> check_lease_news(const proto::ClientLeaseRequest& x) {
-  if (auto id = parse_lease_id(x.lease()); !id)
-    return id.error();
+  COPPICE_TRY(parse_lease_id(x.lease()));
   switch (x.news_case()) {
     case proto::ClientLeaseRequest::kProgress:
       return check_progress(x.progress());

@@ -3,7 +3,7 @@
 
 #include "runtime/lease/live_task.hpp"
 
-#include "runtime/task/by_product.hpp"
+#include "runtime/lease/by_product.hpp"
 
 namespace coppice {
 
@@ -57,7 +57,7 @@ void merge_live(const lease_book::held* held, proto::Task& x) {
   last.set_outcome(x.state());
   last.set_peak_memory_bytes(held->peak_bytes);
   last.set_cpu_ms(x.usage().cpu_ms());
-  if (held->resumed_bytes >= 0)
+  if (held->resumed_bytes >= 0 || held->started_ms != 0)
     last.set_resumed_bytes(held->resumed_bytes);
   *last.mutable_progress() = held->progress;
 }

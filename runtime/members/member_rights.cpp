@@ -4,13 +4,13 @@
 #include "runtime/members/member_rights.hpp"
 
 #include "runtime/access/people.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
@@ -79,6 +79,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kChange:
     case kinds::kChangeFlows:
     case kinds::kClientLease:
+    case kinds::kFindWork:
     case kinds::kFire:
     case kinds::kFirings:
     case kinds::kLeaseTasks:
@@ -121,8 +122,12 @@ public:
       out_.service = x.service_log().service();
     else if (x.has_regenerate())
       check_regeneration(*x.mutable_regenerate()->mutable_target());
+    else if (x.has_find_work())
+      check_work_query(x.find_work());
     else if (x.has_store_files())
       check_uploader(*x.mutable_store_files()->mutable_uploader());
+    else if (x.start_flow().has_flow())
+      check_unstored_flow(x.start_flow().flow());
     else // Only one of them is set.
       check_flow(x.start_flow().name() + x.fire().name() + x.firings().name());
     if (!okay_)
@@ -181,6 +186,12 @@ private:
     keep_first_error(check_own_product(member_, x.product()));
   }
 
+  void check_work_query(const proto::FindWorkRequest& x) {
+    refuse_if(!x.owner().empty() && x.owner() != member_.name(),
+              "look for the work of others");
+    keep_first_error(check_own_product(member_, x.product()));
+  }
+
   void check_lease(const proto::LeaseTasksRequest& x) {
     refuse_if(x.queue().empty(),
               "lease tasks, except from their own private queues");
@@ -233,6 +244,13 @@ private:
       if (!trigger.flow().empty())
         check_flow(trigger.flow());
     }
+  }
+
+  /// Also checks a flow that only carries replacements for a stored one.
+  void check_unstored_flow(const proto::Flow& x) {
+    proto::DefinitionCommand change;
+    (*change.add_put() = x).clear_trigger(); // It has no effect.
+    check_definitions(change);
   }
 
   /// Ownership of the service is checked by the SERVICE_PLACER.

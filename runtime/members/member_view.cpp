@@ -8,6 +8,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/members/event_scope.hpp"
 #include "runtime/members/member_rights.hpp"
+#include "runtime/refusal.hpp"
 
 #include <algorithm>
 
@@ -56,6 +57,7 @@ proto::ServiceRow outline_of(const proto::ServiceRow& x) {
     own.set_instance(place.instance());
     own.set_node(place.node());
     own.set_status(place.status());
+    own.set_has_data(place.has_data());
   }
   return out;
 }
@@ -155,8 +157,7 @@ void censor_for_member(const proto::PersonRow& member, proto::Reply& x,
   for (auto& object : x.read_files().objects())
     if (auto okay = check_object_access(member, object); !okay) {
       x.Clear();
-      x.mutable_error()->set_code(static_cast<uint32_t>(okay.error().code));
-      return x.mutable_error()->set_message(okay.error().message);
+      return set_error(*x.mutable_error(), okay.error());
     }
 }
 

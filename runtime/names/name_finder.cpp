@@ -6,20 +6,36 @@
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/output/output_reader.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/task/job_number.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
+#include <expected>
+#include <optional>
+#include <string>
+#include <vector>
 
 namespace coppice {
 
 namespace {
 
-void refuse_name(proto::ResolveReply::Item& out, const error& why) {
-  out.mutable_error()->set_code(static_cast<uint32_t>(why.code));
-  out.mutable_error()->set_message(why.message);
+/// A path that begins with an id, or an error.
+using resolved_name = proto::ResolveReply::Item;
+
+resolved_name name_of_path(std::string path, std::string remark = {}) {
+  resolved_name out;
+  out.set_id(std::move(path));
+  out.set_remark(std::move(remark));
+  return out;
+}
+
+resolved_name refused_name(const error& why) {
+  resolved_name out;
+  set_error(*out.mutable_error(), why);
+  return out;
 }
 
 /// Describes the chosen run *id*: adds its scheduled time if that differs from
@@ -36,10 +52,23 @@ std::string describe_chosen_run(const std::string& id,
   return out + other;
 }
 
+/// Lists tasks until *limit* have passed *test*.
+conversation<std::vector<proto::Task>>
+list_matching_tasks(proto::Request x, size_t limit, auto test) {
+  std::vector<proto::Task> out;
+  do {
+    auto& page = (co_await x).list();
+    std::ranges::copy_if(page.tasks(), std::back_inserter(out), test);
+    x.mutable_list()->set_after(page.next());
+    x.mutable_list()->set_after_ms(page.next_ms());
+  } while (!x.list().after().empty() && out.size() < limit);
+  co_return out;
+}
+
 /// Lists the caller's tasks of a name, the newest first.
-proto::Request own_tasks_named(const std::string& name, bool only_unfinished) {
-  proto::Request out;
-  auto& list = *out.mutable_list();
+auto own_tasks_named(const std::string& name, bool only_unfinished) {
+  proto::Request request;
+  auto& list = *request.mutable_list();
   list.set_name(name);
   list.set_mine(true);
   list.set_newest_first(true);
@@ -47,7 +76,113 @@ proto::Request own_tasks_named(const std::string& name, bool only_unfinished) {
   if (only_unfinished)
     for (auto state : {proto::WAITING, proto::LEASED, proto::RUNNING})
       list.add_states(state);
-  return out;
+  return list_matching_tasks(request, 2, [](auto&) { return true; });
+}
+
+/// @returns An error if *text* does not begin with a flow that has a run.
+conversation<result<resolved_name>> name_as_last_run(std::string text) {
+  auto name = text.substr(0, length_of_flow_name(text));
+  auto source = co_await co_await find_runs(name, "");
+  if (!source.node.empty())
+    co_return refused_name(
+      {ec::conflict,
+       "each node has its own runs of " + name
+         + "; 'coppice trigger history' and 'coppice logs' show them"});
+  auto last = co_await co_await find_last_run(source);
+  co_return name_of_path(last.run.id() + text.substr(name.size()),
+                         "the last run of " + name + " is "
+                           + describe_chosen_run(last.run.id(), last.page));
+}
+
+/// @param length How much of *text* is the name.
+conversation<std::optional<resolved_name>>
+name_as_own_task(std::string text, size_t length,
+                 proto::ResolveRequest::Choice choice) {
+  using request = proto::ResolveRequest;
+  auto name = text.substr(0, length);
+  auto prefers_unfinished
+    = choice == request::UNFINISHED || choice == request::UNFINISHED_OR_NEWEST;
+  auto found = co_await own_tasks_named(name, prefers_unfinished);
+  auto takes_newest = choice == request::NEWEST;
+  if (found.empty() && prefers_unfinished) {
+    found = co_await own_tasks_named(name, false);
+    takes_newest = choice == request::UNFINISHED_OR_NEWEST;
+  }
+  if (found.empty())
+    co_return std::nullopt;
+  auto path = found[0].id() + text.substr(length);
+  auto several = "several of your tasks are named " + in_quotes(name);
+  if (found.size() == 1)
+    co_return name_of_path(path);
+  if (takes_newest)
+    co_return name_of_path(path, several + "; the newest is " + found[0].id());
+  co_return refused_name(
+    {ec::conflict, several + "; give an id from: coppice tasks --mine --name "
+                     + in_quotes(name)});
+}
+
+conversation<std::optional<resolved_name>> name_as_slurm_job(std::string text) {
+  auto length = std::min(text.find_first_of("_/"), text.size());
+  auto job = slurm::parse_job_number(text.substr(0, length));
+  if (!job || !parse_task_id(to_string(*job)))
+    co_return std::nullopt;
+  if (length == text.size() || text[length] == '/')
+    co_return name_of_path(to_string(*job) + text.substr(length));
+  // The element of an array is the piece that has its index as the item.
+  auto index = text.substr(length + 1);
+  proto::Request pieces;
+  pieces.mutable_list()->set_of(to_string(*job));
+  pieces.mutable_list()->set_limit(max_page_tasks);
+  auto is_element = [&](auto& x) { return x.item() == index; };
+  auto found = co_await list_matching_tasks(pieces, 1, is_element);
+  if (!found.empty() && !index.empty())
+    co_return name_of_path(found[0].id());
+  co_return refused_name(
+    {ec::not_found, "job " + text.substr(0, length) + " has no element "
+                      + in_quotes(index) + ", or that has not been queued"});
+}
+
+conversation<resolved_name> find_start(std::string text,
+                                       proto::ResolveRequest::Choice choice) {
+  if (text.empty() || begins_with_id(text))
+    co_return name_of_path(text);
+  auto otherwise = refused_name(
+    {ec::invalid_argument,
+     in_quotes(text)
+       + " is not a task id such as 1.1.42, nor PRODUCT/FLOW, nor the name of "
+         "one of your tasks"});
+  if (check_output_name(text)) {
+    auto run = co_await name_as_last_run(text);
+    otherwise = run ? run.value() : refused_name(run.error());
+    otherwise.set_is_flow(true);
+    if (run)
+      co_return otherwise;
+  }
+  auto found = co_await name_as_own_task(text, text.size(), choice);
+  if (!found && text.contains('/'))
+    found = co_await name_as_own_task(text, text.find('/'), choice);
+  if (!found)
+    found = co_await name_as_slurm_job(text);
+  co_return found.value_or(otherwise);
+}
+
+/// Runs *steps* until a request is refused.
+/// @param is_stale See `Request.stale`.
+/// @param may_be_foreign Passes on what a member is refused of others' tasks.
+template <class T>
+conversation<std::expected<T, proto::Reply>>
+until_refused(conversation<T> steps, bool is_stale, bool may_be_foreign) {
+  while (!steps.is_done()) {
+    auto request = steps.next();
+    request.set_stale(is_stale && (request.has_list() || request.has_get()));
+    auto& reply = co_await request;
+    auto is_foreign
+      = to_error(reply.error()).code == ec::forbidden && !request.list().mine();
+    if (reply.has_error() && !(may_be_foreign && is_foreign))
+      co_return std::unexpected{reply};
+    steps.on_reply(reply);
+  }
+  co_return std::move(steps.answer());
 }
 
 } // namespace
@@ -65,197 +200,31 @@ result<> check_task_name(std::string_view text) {
                  + " is not a task id such as 1.1.42, nor PRODUCT/FLOW"};
 }
 
-name_finder::name_finder(const proto::Request& x)
-  : wanted_(x.resolve()),
-    is_stale_(x.stale()) {
-  advance();
-}
-
-proto::Request name_finder::next() const {
-  auto out = paths_ ? paths_->next() : pending_;
-  out.set_stale(is_stale_ && (out.has_list() || out.has_get()));
-  return out;
-}
-
-void name_finder::on_reply(const proto::Reply& x) {
-  // For a member, NAME/PIECE looks like a flow of somebody else's product.
-  auto is_foreign = !paths_
-                    && static_cast<ec>(x.error().code()) == ec::forbidden
-                    && !pending_.list().mine();
-  if (x.has_error() && !is_foreign) {
-    answer_ = x;
-    return;
+conversation<proto::Reply> resolve_names(proto::Request x) {
+  proto::Reply out;
+  auto& items = *out.mutable_resolve()->mutable_items();
+  std::vector<std::string> paths;
+  for (auto& name : x.resolve().names()) {
+    // For a member, NAME/PIECE looks like a flow of somebody else's product.
+    auto start = co_await until_refused(find_start(name, x.resolve().choice()),
+                                        x.stale(), true);
+    if (!start)
+      co_return start.error();
+    paths.push_back(start->id());
+    items.Add(std::move(*start));
   }
-  if (paths_)
-    paths_->on_reply(x);
-  else
-    replies_.push_back(x);
-  advance();
-}
-
-void name_finder::advance() {
-  while (found_.items_size() < wanted_.names_size()) {
-    item next;
-    used_ = 0;
-    if (find_start(wanted_.names(found_.items_size()), next)
-        == match::needs_reply)
-      return;
-    *found_.add_items() = std::move(next);
-    replies_.clear();
+  auto ids = co_await until_refused(find_paths(paths), x.stale(), false);
+  if (!ids)
+    co_return ids.error();
+  for (auto place = 0; auto& id : *ids) {
+    auto& item = items[place++];
+    item.set_id(id ? id.value() : "");
+    if (id)
+      continue;
+    set_error(*item.mutable_error(), id.error());
+    item.set_is_early(id.error().cause == error_cause::early_path);
   }
-  if (!paths_) {
-    std::vector<std::string> paths;
-    for (auto& x : found_.items())
-      paths.push_back(x.id());
-    paths_.emplace(std::move(paths));
-  }
-  if (!paths_->is_done())
-    return;
-  for (auto place = 0; auto& id : paths_->found()) {
-    auto& x = *found_.mutable_items(place++);
-    x.set_id(id ? id.value() : "");
-    if (!id)
-      refuse_name(x, id.error());
-  }
-  *answer_.emplace().mutable_resolve() = std::move(found_);
-}
-
-name_finder::match name_finder::find_start(const std::string& text, item& out) {
-  if (text.empty() || begins_with_id(text)) {
-    out.set_id(text);
-    return match::found;
-  }
-  item as_flow;
-  auto x = find_last_run(text, as_flow);
-  if (x == match::found)
-    out = as_flow;
-  auto slash = text.find('/');
-  if (x == match::none)
-    x = find_named(text, text.size(), out);
-  if (x == match::none && slash != text.npos)
-    x = find_named(text, slash, out);
-  if (x == match::none)
-    x = find_slurm_job(text, out);
-  if (x == match::none && as_flow.has_error())
-    out = as_flow;
-  else if (x == match::none)
-    refuse_name(out, {ec::invalid_argument,
-                      in_quotes(text)
-                        + " is not a task id such as 1.1.42, nor PRODUCT/FLOW, "
-                          "nor the name of one of your tasks"});
-  return x;
-}
-
-name_finder::match name_finder::find_last_run(const std::string& text,
-                                              item& out) {
-  if (!check_output_name(text))
-    return match::none;
-  out.set_is_flow(true);
-  auto name = text.substr(0, length_of_flow_name(text));
-  last_run_finder finder{name, ""};
-  for (output_step step; finder.queried_node().empty();) {
-    auto* reply = reply_to(finder.next());
-    if (!reply)
-      return match::needs_reply;
-    if (reply->has_error()) {
-      *out.mutable_error() = reply->error();
-      return match::none;
-    }
-    if (auto id = finder.on_reply(*reply, step)) {
-      out.set_id(*id + text.substr(name.size()));
-      out.set_remark("the last run of " + name + " is "
-                     + describe_chosen_run(*id, reply->list()));
-      return match::found;
-    }
-    if (step.failure) {
-      refuse_name(out, *step.failure);
-      return match::none;
-    }
-  }
-  refuse_name(out, {ec::conflict,
-                    "each node has its own runs of " + name
-                      + "; 'coppice trigger history' and 'coppice logs' show "
-                        "them"});
-  return match::found;
-}
-
-name_finder::match name_finder::find_named(const std::string& text,
-                                           size_t length, item& out) {
-  using request = proto::ResolveRequest;
-  auto name = text.substr(0, length);
-  // An older manager ignores the filter.
-  auto has_name = [&](const proto::Task& x) { return x.name() == name; };
-  auto choice = wanted_.choice();
-  auto prefers_unfinished
-    = choice == request::UNFINISHED || choice == request::UNFINISHED_OR_NEWEST;
-  auto found = list(own_tasks_named(name, prefers_unfinished), 2, has_name);
-  auto takes_newest = choice == request::NEWEST;
-  if (found && found->empty() && prefers_unfinished) {
-    found = list(own_tasks_named(name, false), 2, has_name);
-    takes_newest = choice == request::UNFINISHED_OR_NEWEST;
-  }
-  if (!found || found->empty())
-    return found ? match::none : match::needs_reply;
-  auto several = "several of your tasks are named " + in_quotes(name);
-  if (found->size() > 1 && !takes_newest) {
-    refuse_name(
-      out,
-      {ec::conflict, several + "; give an id from: coppice tasks --mine --name "
-                       + in_quotes(name)});
-    return match::found;
-  }
-  if (found->size() > 1)
-    out.set_remark(several + "; the newest is " + found->front().id());
-  out.set_id(found->front().id() + text.substr(length));
-  return match::found;
-}
-
-name_finder::match name_finder::find_slurm_job(const std::string& text,
-                                               item& out) {
-  auto length = std::min(text.find_first_of("_/"), text.size());
-  auto job = slurm::parse_job_number(text.substr(0, length));
-  if (!job || !parse_task_id(to_string(*job)))
-    return match::none;
-  if (length == text.size() || text[length] == '/') {
-    out.set_id(to_string(*job) + text.substr(length));
-    return match::found;
-  }
-  // The element of an array is the piece that has its index as the item.
-  auto index = text.substr(length + 1);
-  proto::Request pieces;
-  pieces.mutable_list()->set_of(to_string(*job));
-  pieces.mutable_list()->set_limit(max_page_tasks);
-  auto found = list(pieces, 1, [&](auto& x) { return x.item() == index; });
-  if (!found)
-    return match::needs_reply;
-  if (found->empty() || index.empty())
-    refuse_name(out, {ec::not_found, "job " + text.substr(0, length)
-                                       + " has no element " + in_quotes(index)
-                                       + ", or that has not been queued"});
-  else
-    out.set_id(found->front().id());
-  return match::found;
-}
-
-std::optional<std::vector<proto::Task>>
-name_finder::list(proto::Request x, size_t limit, const auto& test) {
-  std::vector<proto::Task> out;
-  do {
-    auto* reply = reply_to(x);
-    if (!reply)
-      return std::nullopt;
-    std::ranges::copy_if(reply->list().tasks(), std::back_inserter(out), test);
-    x.mutable_list()->set_after(reply->list().next());
-    x.mutable_list()->set_after_ms(reply->list().next_ms());
-  } while (!x.list().after().empty() && out.size() < limit);
-  return out;
-}
-
-const proto::Reply* name_finder::reply_to(const proto::Request& x) {
-  if (used_ < replies_.size())
-    return &replies_[used_++];
-  pending_ = x;
-  return nullptr;
+  co_return out;
 }
 
 } // namespace coppice

@@ -3,6 +3,7 @@
 
 #include "runtime/names/named_request.hpp"
 
+#include "runtime/refusal.hpp"
 #include "runtime/request/scatter.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/task/task_id.hpp"
@@ -125,33 +126,32 @@ named_request::named_request(proto::Request x) : request_(std::move(x)) {
 proto::Request named_request::next() const {
   if (is_resolved_)
     return request_;
-  auto out = fallback_ ? fallback_->next() : resolve_;
+  auto out = resolve_;
   out.set_by(request_.by());
   out.set_role(request_.role());
   return out;
 }
 
 std::optional<proto::Reply> named_request::on_reply(const proto::Reply& x) {
-  if (is_resolved_) {
-    auto out = x;
-    for (auto& [place, why] : refusals_)
-      if (place < out.submit().items_size()) {
-        auto& refused = *out.mutable_submit()->mutable_items(place);
-        if (refused.has_error())
-          refused.mutable_error()->set_message("after: " + why.message());
-      } else if (!x.has_error()) {
-        refuse_item(out, place, {static_cast<ec>(why.code()), why.message()});
-      }
-    return out;
-  }
-  if (fallback_)
-    fallback_->on_reply(x);
-  else if (x.has_error() && static_cast<ec>(x.error().code()) != ec::not_leader)
-    fallback_.emplace(resolve_);
-  else
+  if (!is_resolved_)
     return on_resolved(x);
-  auto& answer = fallback_->answer();
-  return answer ? on_resolved(*answer) : std::nullopt;
+  auto out = x;
+  for (auto& [place, why] : refusals_)
+    if (place < out.submit().items_size()) {
+      auto& refused = *out.mutable_submit()->mutable_items(place);
+      if (refused.has_error())
+        refused.mutable_error()->set_message("after: " + why.message());
+    } else if (!x.has_error()) {
+      refuse_item(out, place, to_error(why));
+    }
+  for (auto& [place, path] : awaited_)
+    if (place < out.get().items_size()) {
+      auto& item = *out.mutable_get()->mutable_items(place);
+      item.clear_error();
+      item.mutable_task()->set_id(path);
+      item.mutable_task()->set_state(proto::WAITING);
+    }
+  return out;
 }
 
 std::optional<proto::Reply> named_request::on_resolved(const proto::Reply& x) {
@@ -173,8 +173,9 @@ std::optional<proto::Reply> named_request::on_resolved(const proto::Reply& x) {
     if (known == found.end())
       return;
     auto& item = *known->second;
-    auto is_nonsense
-      = static_cast<ec>(item.error().code()) == ec::invalid_argument;
+    auto is_nonsense = code_of(item.error()) == ec::invalid_argument;
+    if (item.is_early() && request_.get().wait_ms() > 0)
+      awaited_.emplace(place, text);
     if (!item.has_error())
       text = item.id();
     else if (request_.has_submit() || (has_items(request_) && !is_nonsense))

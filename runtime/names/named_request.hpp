@@ -4,7 +4,6 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/names/name_finder.hpp"
 
 #include <map>
 #include <optional>
@@ -17,8 +16,7 @@ namespace coppice {
 bool has_task_names(const proto::Request& x);
 
 /// Has a manager resolve the names in a request, and then issues the request
-/// with ids. For an older manager, it applies the same rules itself. Does no
-/// I/O.
+/// with ids. Does no I/O.
 class named_request {
 public:
   /// @pre `has_task_names(x)`
@@ -39,10 +37,11 @@ private:
 
   proto::Request request_;
   proto::Request resolve_;
-  std::optional<name_finder> fallback_;
   bool is_resolved_ = false;
   /// Why items of the request have no id, by their places.
   std::map<int, proto::Error> refusals_;
+  /// The paths among them that a request waits for, although they are early.
+  std::map<int, std::string> awaited_;
 };
 
 } // namespace coppice

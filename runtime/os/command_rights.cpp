@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <vector>
 
 namespace coppice {
@@ -22,6 +23,22 @@ namespace {
 /// Uids below this belong to system accounts, and so does that of `nobody`.
 constexpr uid_t first_person_uid = 1'000;
 constexpr uid_t nobody_uid = 65'534;
+
+/// The node's variables that commands of another user inherit, as listed in
+/// docs/reference/task-protocol.md. No pattern may match a password or token.
+constexpr std::array usual_variables{
+  // Paths.
+  "*PATH", "JAVA_HOME", "TMPDIR",
+  // Locale.
+  "LANG", "LANGUAGE", "LC_*", "TZ", "TZDIR",
+  // Proxies and certificates.
+  "*_proxy", "*_PROXY", "SSL_CERT_*", "*_CA_BUNDLE", "NODE_EXTRA_CA_CERTS",
+  // GPUs.
+  "*_VISIBLE_DEVICES", "CUDA_*", "HIP_*", "HSA_*",
+  // Networks.
+  "NCCL_*", "GLOO_*", "UCX_*", "FI_*", "OMPI_MCA_*", "I_MPI_*",
+  // Runtimes.
+  "*_NUM_THREADS", "PYTHONUNBUFFERED"};
 
 result<system_user> find_account(const command_rights& node,
                                  const std::string& name) {
@@ -103,11 +120,8 @@ result<command_rights> rights_for(command_rights node, const proto::RunAs& who,
   if (!node.user)
     return error{ec::invalid_argument,
                  "this node has no worker.user, so it runs no work of members"};
-  auto user = has_account ? find_account(node, who.account())
-                          : make_member_user(node, who);
-  if (!user)
-    return user.error();
-  node.user = std::move(user.value());
+  node.user = COPPICE_TRY(has_account ? find_account(node, who.account())
+                                      : make_member_user(node, who));
   node.is_apart = true;
   return node;
 }
@@ -176,7 +190,12 @@ result<> add_rights(const command_rights& rights, const secret_list& wanted,
     x.set_value(value);
   };
   if (auto& user = rights.user) {
-    *to.mutable_user() = user->ids;
+    auto& ids = *to.mutable_user() = user->ids;
+    for (const auto* name : usual_variables)
+      ids.add_inherits(name);
+    for (const auto& name : rights.passed_variables)
+      ids.add_inherits(name);
+    ids.set_hides_others(rights.member != 0);
     if (rights.member != 0)
       to.mutable_limits()->set_processes(rights.member_processes);
     add("HOME", user->home.empty() ? to.working_folder() : user->home);
@@ -184,10 +203,8 @@ result<> add_rights(const command_rights& rights, const secret_list& wanted,
     add("LOGNAME", user->name);
   }
   for (auto& name : wanted) {
-    auto text = rights.secret(name);
-    if (!text)
-      return text.error();
-    add(name, text.value());
+    auto text = COPPICE_TRY(rights.secret(name));
+    add(name, text);
   }
   to.mutable_environment()->MergeFrom(own);
   return ok();

@@ -40,6 +40,10 @@ struct command_rights {
 
   secret_store_ptr secrets{};
 
+  /// `worker.pass_env`: the node's variables that a command of *user* inherits,
+  /// in addition to a fixed list.
+  std::vector<std::string> passed_variables{};
+
   // -- for `rights_for` -------------------------------------------------------
 
   /// `worker.run_as_owner` and `worker.member_uids`.
@@ -91,8 +95,8 @@ private:
   std::optional<proto::CommandUser> before_;
 };
 
-/// Sets the user of a command and that user's limits, and adds the secrets
-/// *wanted* to its environment.
+/// Sets the user of a command, that user's limits and what it sees of the node,
+/// and adds the secrets *wanted* to its environment.
 /// @returns An error that names a secret that cannot be read.
 result<> add_rights(const command_rights& rights, const secret_list& wanted,
                     proto::StartCommand& to);

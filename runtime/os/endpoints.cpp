@@ -3,12 +3,14 @@
 
 #include "runtime/os/endpoints.hpp"
 
+#include "runtime/os/files.hpp"
 #include "runtime/os/own_thread.hpp"
 
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
@@ -164,6 +166,33 @@ std::string interface_of(const endpoints& xs) {
       out = x->ifa_name;
   ::freeifaddrs(all);
   return out;
+}
+
+endpoints addresses_of(const std::string& host, uint16_t port) {
+  auto found = resolve_host(host, port, std::chrono::milliseconds{500});
+  return found ? found.value() : endpoints{};
+}
+
+bool resolves_to(const std::string& name, const std::string& host) {
+  auto wanted = addresses_of(host);
+  return std::ranges::any_of(addresses_of(name), [&](auto& x) {
+    return x.is_shareable()
+           && std::ranges::count(wanted, x.host(), &endpoint::host) > 0;
+  });
+}
+
+std::string own_host_name() {
+  char out[256] = {};
+  ::gethostname(out, sizeof(out) - 1);
+  return out;
+}
+
+bool has_infiniband(const std::filesystem::path& devices) {
+  std::error_code ignored;
+  return std::ranges::any_of(
+    std::filesystem::directory_iterator{devices, ignored}, [](auto& x) {
+      return !file_contains(x.path() / "ports/1/link_layer", "Ethernet");
+    });
 }
 
 } // namespace coppice

@@ -10,6 +10,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <filesystem>
 #include <optional>
 #include <string>
 #include <vector>
@@ -64,5 +65,18 @@ endpoints own_endpoints();
 
 /// Returns the name of the interface that has one of *xs*; empty if none has.
 std::string interface_of(const endpoints& xs);
+
+/// Returns the addresses of *host*; none if the lookup fails or takes long.
+endpoints addresses_of(const std::string& host, uint16_t port = 0);
+
+/// Returns whether *name* resolves to an address of *host* that other machines
+/// can use.
+bool resolves_to(const std::string& name, const std::string& host);
+
+std::string own_host_name();
+
+/// Returns whether *devices* has an RDMA device that is not for Ethernet.
+bool has_infiniband(const std::filesystem::path& devices
+                    = "/sys/class/infiniband");
 
 } // namespace coppice

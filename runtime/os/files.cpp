@@ -66,6 +66,11 @@ result<> make_folders(const std::filesystem::path& dir) {
                "cannot create '" + dir.string() + "': " + err.message()};
 }
 
+bool file_contains(const std::filesystem::path& file, std::string_view text) {
+  auto all = read_file(file);
+  return all && all.value().contains(text);
+}
+
 result<std::string> read_part(int fd, uint64_t offset, size_t size,
                               const std::filesystem::path& file) {
   std::string out(size, '\0');

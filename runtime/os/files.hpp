@@ -21,6 +21,9 @@ error file_refusal(const std::filesystem::path& file, const char* what,
 /// @returns `storage_failure` if it cannot be opened or read to its end.
 result<std::string> read_file(const std::filesystem::path& file);
 
+/// Returns whether *file* can be read, and has *text* in it.
+bool file_contains(const std::filesystem::path& file, std::string_view text);
+
 /// Reads *size* bytes of *fd* from *offset* on, or fewer at its end.
 /// @param file Path of *fd*, for the error message.
 /// @returns `storage_failure` if the disk refuses.

@@ -3,9 +3,9 @@
 
 #pragma once
 
+#include "runtime/attach/frame_stream.hpp"
 #include "runtime/guarded.hpp"
 #include "runtime/os/unique_fd.hpp"
-#include "runtime/task/frame_stream.hpp"
 
 #include <atomic>
 #include <functional>

@@ -4,8 +4,8 @@
 #include "runtime/os/launch_id.hpp"
 
 #include "runtime/os/files.hpp"
+#include "runtime/text/strings.hpp"
 
-#include <charconv>
 #include <cstdlib>
 #include <string>
 
@@ -20,10 +20,7 @@ std::string variable_of(pid_t pid, const std::string& name) {
 }
 
 std::optional<uint64_t> launch_id_of(pid_t pid) {
-  auto text = variable_of(pid, launch_id_variable);
-  uint64_t id = 0;
-  auto read = std::from_chars(text.data(), text.data() + text.size(), id);
-  return read.ec == std::errc{} ? std::optional{id} : std::nullopt;
+  return leading_number<uint64_t>(variable_of(pid, launch_id_variable));
 }
 
 bool have_different_users(pid_t x, pid_t y) {
@@ -33,7 +30,7 @@ bool have_different_users(pid_t x, pid_t y) {
     auto at = file ? file.value().find("\nUid:") : std::string::npos;
     return at == std::string::npos
              ? 0
-             : std::strtoul(file.value().c_str() + at + 5, nullptr, 10);
+             : leading_c_integer(file.value().c_str() + at + 5);
   };
   auto first = user_of(x);
   auto second = user_of(y);

@@ -3,6 +3,8 @@
 
 #include "runtime/os/own_ports.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
@@ -10,7 +12,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -33,11 +34,6 @@ struct tcp_listener {
   std::string socket;
 };
 
-template <class T>
-void read_hex(std::string_view text, T& out) {
-  std::from_chars(text.data(), text.data() + text.size(), out, 16);
-}
-
 /// @returns False at the first line that is not a listener. The kernel lists
 ///          listeners first.
 bool add_listener(const std::string& line, std::vector<tcp_listener>& out) {
@@ -51,8 +47,9 @@ bool add_listener(const std::string& line, std::vector<tcp_listener>& out) {
   auto& x = out.emplace_back();
   x.is_ipv6 = colon == 32;
   for (size_t i = 0; i < std::min<size_t>(colon / 8, 4); ++i)
-    read_hex(local.substr(8 * i, 8), x.address[i]);
-  read_hex(local.substr(colon + 1), x.port);
+    x.address[i]
+      = leading_number<uint32_t>(local.substr(8 * i, 8), 16).value_or(0);
+  x.port = leading_number<uint16_t>(local.substr(colon + 1), 16).value_or(0);
   x.socket = "socket:[" + words[9] + ']';
   return true;
 }
@@ -123,28 +120,25 @@ bool connect_to(const unique_fd& socket, const tcp_listener& x) {
 } // namespace
 
 result<> check_own_port(const std::vector<pid_t>& processes, uint16_t port) {
-  auto found = find_own_listener(processes, port);
-  return found ? result<>{ok()} : found.error();
+  COPPICE_TRY(find_own_listener(processes, port));
+  return ok();
 }
 
 result<unique_fd> connect_to_own_port(const std::vector<pid_t>& processes,
                                       uint16_t port) {
-  auto found = find_own_listener(processes, port);
-  if (!found)
-    return found.error();
-  unique_fd out{::socket(found.value().is_ipv6 ? AF_INET6 : AF_INET,
+  auto found = COPPICE_TRY(find_own_listener(processes, port));
+  unique_fd out{::socket(found.is_ipv6 ? AF_INET6 : AF_INET,
                          SOCK_STREAM | SOCK_CLOEXEC, 0)};
   const timeval timeout{2, 0};
   const int on = 1;
   ::setsockopt(out.get(), SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof(timeout));
   ::setsockopt(out.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-  if (!connect_to(out, found.value()))
+  if (!connect_to(out, found))
     return error{ec::unreachable, "cannot connect to port "
                                     + std::to_string(port) + ": "
                                     + std::system_category().message(errno)};
   // Another program may have taken the port in between.
-  if (std::ranges::count(read_listeners(), found.value().socket,
-                         &tcp_listener::socket)
+  if (std::ranges::count(read_listeners(), found.socket, &tcp_listener::socket)
       == 0)
     return error{ec::unreachable,
                  "port " + std::to_string(port) + " was closed"};

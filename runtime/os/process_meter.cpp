@@ -4,6 +4,7 @@
 #include "runtime/os/process_meter.hpp"
 
 #include "runtime/os/launch_id.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <dirent.h>
 #include <linux/kcmp.h>
@@ -11,7 +12,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cctype>
 #include <cstdlib>
 #include <fstream>
 #include <initializer_list>
@@ -108,8 +108,8 @@ void for_each_number(const std::string& folder, F fun) {
                                           &::closedir};
   while (dir)
     if (auto* entry = ::readdir(dir.get())) {
-      if (std::isdigit(static_cast<unsigned char>(entry->d_name[0])))
-        fun(static_cast<pid_t>(std::atoi(entry->d_name)));
+      if (auto number = leading_number<pid_t>(entry->d_name))
+        fun(*number);
     } else {
       return;
     }

@@ -6,6 +6,7 @@
 #include "runtime/os/files.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <unistd.h>
 
@@ -51,11 +52,9 @@ result<> save_texts(const std::filesystem::path& file,
 result<secret_store_ptr> secret_store::open(std::filesystem::path dir,
                                             std::filesystem::path memory) {
   secret_store_ptr x{new secret_store{std::move(dir), std::move(memory)}};
-  auto names = x->list();
-  if (!names)
-    return names.error();
+  auto names = COPPICE_TRY(x->list());
   // One bad file must not keep the node from running everything else.
-  for (auto& name : names.value())
+  for (auto& name : names)
     if (x->names_.size() < max_secrets && x->read(name))
       x->names_.insert(name);
   auto saved = read_file(x->given_values_file_);
@@ -70,6 +69,18 @@ result<secret_store_ptr> secret_store::open(std::filesystem::path dir,
   std::istringstream texts{saved ? saved.value() : ""};
   for (std::string text; std::getline(texts, text, '\0');)
     x->remember(x->handed_out_.emplace_back(std::move(text)));
+  return x;
+}
+
+secret_store_ptr
+secret_store::with_values(secret_store_ptr base,
+                          const std::vector<std::string>& values) {
+  if (values.empty())
+    return base;
+  secret_store_ptr x{new secret_store{{}, {}}};
+  x->base_ = std::move(base);
+  for (auto& value : values)
+    x->remember(value);
   return x;
 }
 
@@ -99,8 +110,7 @@ result<std::string> secret_store::hand_out(const std::string& name) {
   if (next.size() >= max_remembered)
     next.erase(next.begin());
   next.push_back(text.value());
-  if (auto saved = save_texts(given_values_file_, next); !saved)
-    return saved.error();
+  COPPICE_TRY(save_texts(given_values_file_, next));
   handed_out_ = std::move(next);
   return text;
 }
@@ -127,8 +137,7 @@ result<std::string> secret_store::read(const std::string& name) {
     return refuse("contains a NUL byte, which an environment variable cannot "
                   "hold; is it UTF-16?");
   // Editors add these.
-  if (text.starts_with("\xEF\xBB\xBF"))
-    text.erase(0, 3);
+  text = without_byte_order_mark(text);
   if (text.ends_with('\n'))
     text.resize(text.size() - (text.ends_with("\r\n") ? 2 : 1));
   remember(text);
@@ -138,26 +147,30 @@ result<std::string> secret_store::read(const std::string& name) {
 void secret_store::mask(std::string& text) const {
   // Secrets may overlap, so all are found before any is overwritten.
   std::vector<std::pair<size_t, size_t>> found;
-  std::unique_lock guard{mutex_};
-  for (auto& x : masked_)
-    for (auto at = text.find(x); at != text.npos;
-         at = text.find(x, at + x.size()))
-      found.emplace_back(at, x.size());
-  guard.unlock();
+  for (auto* store = this; store != nullptr; store = store->base_.get()) {
+    const std::lock_guard guard{store->mutex_};
+    for (auto& x : store->masked_)
+      for (auto at = text.find(x); at != text.npos;
+           at = text.find(x, at + x.size()))
+        found.emplace_back(at, x.size());
+  }
   for (auto [at, size] : found)
     text.replace(at, size, size, '*');
   mask_task_tokens(text);
 }
 
 void secret_store::mask(google::protobuf::Message& x) const {
-  using field_type = google::protobuf::FieldDescriptor;
-  auto& access = *x.GetReflection();
-  std::vector<const field_type*> fields;
-  access.ListFields(x, &fields);
   auto masked = [this](std::string text) {
     mask(text);
     return text;
   };
+  // Reflection is slow, and the encoding contains each string unchanged.
+  if (auto bytes = x.SerializeAsString(); masked(bytes) == bytes)
+    return;
+  using field_type = google::protobuf::FieldDescriptor;
+  auto& access = *x.GetReflection();
+  std::vector<const field_type*> fields;
+  access.ListFields(x, &fields);
   for (auto* field : fields) {
     auto is_text = field->cpp_type() == field_type::CPPTYPE_STRING;
     if (!is_text && field->cpp_type() != field_type::CPPTYPE_MESSAGE)
@@ -175,11 +188,13 @@ void secret_store::mask(google::protobuf::Message& x) const {
 }
 
 void secret_store::mask(std::string& part, int fd, uint64_t offset) const {
-  std::unique_lock guard{mutex_};
-  auto around = max_masked_bytes_;
-  guard.unlock();
-  if (part.empty() || around == 0)
+  if (part.empty())
     return;
+  size_t around = 0;
+  for (auto* store = this; store != nullptr; store = store->base_.get()) {
+    const std::lock_guard guard{store->mutex_};
+    around = std::max(around, store->max_masked_bytes_);
+  }
   auto reach = std::min<uint64_t>(offset, around);
   auto before = read_bytes_at_offset(fd, offset - reach, reach);
   auto all

@@ -31,6 +31,12 @@ public:
   static result<std::shared_ptr<secret_store>>
   open(std::filesystem::path dir, std::filesystem::path memory);
 
+  /// Returns a store that only masks: *values*, and all that *base* masks.
+  /// @param base May be null. It is returned if there are no values.
+  static std::shared_ptr<secret_store>
+  with_values(std::shared_ptr<secret_store> base,
+              const std::vector<std::string>& values);
+
   bool has_folder() const noexcept {
     return !dir_.empty();
   }
@@ -71,6 +77,7 @@ private:
   /// Adds a secret's value, and its longer lines, to the texts that are masked.
   void remember(const std::string& whole);
 
+  std::shared_ptr<secret_store> base_;
   std::filesystem::path dir_;
   std::filesystem::path given_values_file_;
   std::set<std::string> names_;

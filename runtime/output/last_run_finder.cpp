@@ -5,13 +5,13 @@
 
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/task/task_id.hpp"
-#include "runtime/task/task_state.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 #include "runtime/trigger/schedule.hpp"
 
 #include <algorithm>
 #include <cstdlib>
+#include <optional>
 #include <utility>
 
 namespace coppice {
@@ -24,9 +24,29 @@ bool may_have_output(const proto::Task& run) {
          && run.state() != proto::SKIPPED && !run.queued();
 }
 
-void end_search(ec code, std::string why, output_step& out) {
-  out.ends = true;
-  out.failure = error{code, std::move(why)};
+/// Returns the first run in a list that may have output. A run from a file
+/// counts only if it is the caller's, because anybody can give it any name.
+conversation<result<std::optional<last_run>>>
+find_first_listed(proto::Request request) {
+  auto& list = *request.mutable_list();
+  auto of_caller = request;
+  of_caller.mutable_list()->set_mine(true);
+  std::optional<std::string> own_last;
+  do {
+    auto page = (co_await granted{request}).list();
+    for (auto& run : page.tasks()) {
+      auto must_be_own = run.spec().flow().is_from_file() && !list.mine();
+      if (must_be_own && !own_last) {
+        auto own = co_await co_await find_first_listed(of_caller);
+        own_last = own ? own->run.id() : "";
+      }
+      if (may_have_output(run) && (!must_be_own || run.id() == own_last))
+        co_return std::optional{last_run{run, page}};
+    }
+    list.set_after(page.next());
+    list.set_after_ms(page.next_ms());
+  } while (!list.after().empty() && list.trigger().empty());
+  co_return std::optional<last_run>{};
 }
 
 } // namespace
@@ -47,93 +67,60 @@ std::string render_own_time(const proto::Task& run) {
   return show_time(zone ? zone.value() : time_zone{}, at);
 }
 
-last_run_finder::last_run_finder(std::string name, std::string node)
-  : name_(std::move(name)),
-    node_(std::move(node)) {
-  request_.mutable_triggers()->add_names(name_);
-}
-
-std::optional<std::string> last_run_finder::on_reply(const proto::Reply& x,
-                                                     output_step& out) {
-  if (request_.has_list())
-    return on_runs(x.list(), out);
-  if (request_.has_triggers())
-    on_triggers(x.triggers(), out);
-  else
-    on_firings(x.firings(), out);
-  return std::nullopt;
-}
-
-void last_run_finder::on_triggers(const proto::TriggersReply& x,
-                                  output_step& out) {
-  is_trigger_ = !x.triggers().empty();
-  auto row = is_trigger_ ? x.triggers(0).definition() : proto::DefinitionRow{};
-  if (is_for_nodes(trigger_in(row)) && node_.empty())
-    return request_.mutable_firings()->set_name(name_);
+conversation<result<run_source>> find_runs(std::string name, std::string node) {
+  proto::Request request;
+  request.mutable_triggers()->add_names(name);
+  auto triggers = (co_await granted{request}).triggers().triggers();
+  run_source out{name, node, !triggers.empty()};
+  auto row = out.is_defined ? triggers[0].definition() : proto::DefinitionRow{};
   // A node still has the runs of a trigger that was removed.
-  if (is_for_nodes(trigger_in(row)) || (!is_trigger_ && !node_.empty()))
-    return request_runs(true);
-  if (!node_.empty())
-    return end_search(
-      ec::invalid_argument,
-      "the cluster starts " + name_ + ", not its nodes; omit the node", out);
-  // The runs of a flow include those that users started.
-  request_runs(row.has_trigger());
-}
-
-void last_run_finder::on_firings(const proto::FiringsReply& x,
-                                 output_step& out) {
-  for (auto& firing : x.firings()) {
+  if (!node.empty() && (is_for_nodes(trigger_in(row)) || !out.is_defined))
+    co_return out;
+  if (!node.empty())
+    co_return error{ec::invalid_argument, "the cluster starts " + name
+                                            + ", not its nodes; omit the node"};
+  if (!is_for_nodes(trigger_in(row))) {
+    // The runs of a flow include those that users started.
+    out.is_trigger = row.has_trigger();
+    co_return out;
+  }
+  request.mutable_firings()->set_name(name);
+  auto& reply = co_await granted{request};
+  for (auto& firing : reply.firings().firings()) {
     auto& all = firing.nodes();
     if (all.empty())
       continue;
     auto failed = std::ranges::find_if(all, [](const proto::NodeFiring& y) {
       return y.state() == proto::FAILED || y.state() == proto::TIMED_OUT;
     });
-    node_ = (failed == all.end() ? all.begin() : failed)->node();
-    fired_on_several_nodes_ = all.size() > 1;
-    return request_runs(true);
+    out.node = (failed == all.end() ? all.begin() : failed)->node();
+    out.has_other_nodes = all.size() > 1;
+    co_return out;
   }
-  end_search(ec::not_found,
-             "no node has reported a run of " + name_
-               + " yet; name a node to see a run that has not ended",
-             out);
+  co_return error{ec::not_found,
+                  "no node has reported a run of " + name
+                    + " yet; name a node to see a run that has not ended"};
 }
 
-void last_run_finder::request_runs(bool of_trigger) {
-  auto& list = *request_.mutable_list();
-  list.set_product(product_of_flow(name_));
+conversation<result<last_run>> find_last_run(run_source source) {
+  proto::Request request;
+  auto& list = *request.mutable_list();
+  list.set_product(product_of_flow(source.name));
   list.set_newest_first(true);
-  *(of_trigger ? list.mutable_trigger() : list.mutable_flow()) = name_;
-}
-
-std::optional<std::string> last_run_finder::on_runs(const proto::ListReply& x,
-                                                    output_step& out) {
-  auto where = node_.empty() ? "" : " on node " + node_;
-  auto run = std::ranges::find_if(x.tasks(), may_have_output);
-  if (run != x.tasks().end()) {
-    out.items.push_back({output_item::kind::remark,
-                         "run " + run->id() + " of " + name_ + where + ' '
-                           + state_verb(run->state()) + ' '
-                           + state_name(run->state())
-                           + (fired_on_several_nodes_
-                                ? "; use --node to see the run of another node"
-                                : "")});
-    return run->id();
+  *(source.is_trigger ? list.mutable_trigger() : list.mutable_flow())
+    = source.name;
+  if (auto found = co_await co_await find_first_listed(request))
+    co_return *found;
+  // A flow without a trigger is not among the triggers.
+  if (!source.is_defined && source.node.empty()) {
+    request.mutable_flows()->add_names(source.name);
+    source.is_defined = !(co_await request).flows().flows().empty();
   }
-  if (!x.next().empty() && request_.list().trigger().empty()) {
-    request_.mutable_list()->set_after(x.next());
-    request_.mutable_list()->set_after_ms(x.next_ms());
-  } else if (is_trigger_) {
-    end_search(ec::not_found, name_ + " has no run in the history" + where,
-               out);
-  } else {
-    end_search(ec::not_found,
-               "there is no trigger " + name_ + ", and no run of that name"
-                 + where,
-               out);
-  }
-  return std::nullopt;
+  auto why = source.is_defined ? source.name + " has no run in the history"
+                               : "there is no flow or trigger " + source.name
+                                   + ", and no run of that name";
+  co_return error{ec::not_found,
+                  source.node.empty() ? why : why + " on node " + source.node};
 }
 
 } // namespace coppice

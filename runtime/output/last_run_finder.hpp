@@ -4,9 +4,8 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/output/output_step.hpp"
+#include "runtime/request/conversation.hpp"
 
-#include <optional>
 #include <string>
 #include <string_view>
 
@@ -21,49 +20,33 @@ size_t length_of_flow_name(std::string_view name);
 /// it was submitted.
 std::string render_own_time(const proto::Task& run);
 
-/// Finds the last run of a trigger or flow that has begun, wherever it was
-/// started.
-class last_run_finder {
-public:
-  /// @param name PRODUCT/NAME.
-  /// @param node The node whose run to find, for a trigger that nodes start by
-  ///             themselves. If empty, a node that reported the last firing is
-  ///             chosen: the first that failed, or else the first.
-  last_run_finder(std::string name, std::string node);
-
-  /// Returns the next request. It goes to `queried_node`, or to the cluster if
-  /// that is empty.
-  const proto::Request& next() const noexcept {
-    return request_;
-  }
-
-  /// Returns the node whose own runs `next` asks for; empty for the cluster.
-  std::string queried_node() const {
-    return request_.has_list() ? node_ : std::string{};
-  }
-
-  /// Handles the reply to `next`, and ends *out* if there is no run.
-  /// @returns The id of the run, once it is known.
-  /// @pre *x* is not an error.
-  std::optional<std::string> on_reply(const proto::Reply& x, output_step& out);
-
-private:
-  void on_triggers(const proto::TriggersReply& x, output_step& out);
-
-  void on_firings(const proto::FiringsReply& x, output_step& out);
-
-  std::optional<std::string> on_runs(const proto::ListReply& x,
-                                     output_step& out);
-
-  void request_runs(bool of_trigger);
-
-  std::string name_;
-  std::string node_;
-  /// Whether there is a trigger of that name.
-  bool is_trigger_ = false;
+/// Where the runs of a trigger or flow are.
+struct run_source {
+  /// PRODUCT/NAME.
+  std::string name;
+  /// The node that has started them by itself; empty for the cluster.
+  std::string node;
+  /// Whether the cluster has a trigger or flow of that name.
+  bool is_defined = false;
+  /// Whether only the runs that a trigger has started count.
+  bool is_trigger = true;
   /// Whether other nodes have started the last firing as well.
-  bool fired_on_several_nodes_ = false;
-  proto::Request request_;
+  bool has_other_nodes = false;
 };
+
+/// Asks the cluster who starts the runs of *name*.
+/// @param node For a trigger that nodes start by themselves. If it is empty, a
+///             node that reported the last firing is chosen: the first that
+///             failed, or else the first.
+conversation<result<run_source>> find_runs(std::string name, std::string node);
+
+struct last_run {
+  proto::Task run;
+  /// The page of runs that it is on.
+  proto::ListReply page;
+};
+
+/// Finds the last run that has begun. The requests are for the source's node.
+conversation<result<last_run>> find_last_run(run_source source);
 
 } // namespace coppice

@@ -3,7 +3,11 @@
 
 #include "runtime/output/output_reader.hpp"
 
+#include "runtime/output/last_run_finder.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/request/task_path.hpp"
+#include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/spelling.hpp"
@@ -17,8 +21,7 @@ namespace {
 
 std::string label_of_part(const std::string& whole, const proto::Task& x) {
   if (x.has_piece())
-    return whole + (whole.empty() ? "piece " : ", piece ")
-           + std::to_string(x.piece());
+    return whole + (whole.empty() ? "piece " : ", piece ") + name_of_piece(x);
   return whole.empty() ? x.name() : whole + '/' + x.name();
 }
 
@@ -42,210 +45,204 @@ result<> check_output_name(std::string_view text) {
                  + " is not a task id such as 1.1.42, nor PRODUCT/TRIGGER"};
 }
 
-output_reader::output_reader(output_order order) : order_(std::move(order)) {
-  auto& name = order_.name;
-  // Nothing can be wrong with a path before the first reply.
-  if (output_step unused; begins_with_id(name))
-    find(name, unused);
-  else
-    run_.emplace(name.substr(0, length_of_flow_name(name)), order_.node);
-}
+output_reader::output_reader(output_order order) : order_(std::move(order)) {}
 
 proto::Request output_reader::next() const {
-  auto node = run_ ? run_->queried_node() : order_.node;
-  return node.empty() ? unrouted_request() : at_node(unrouted_request(), node);
-}
-
-proto::Request output_reader::unrouted_request() const {
-  if (run_)
-    return run_->next();
-  if (path_)
-    return path_->next();
-  if (task_)
-    return task_->next();
-  auto& whole = levels_.back();
-  if (!whole.has_more)
-    return pace_.wait_for(whole.id);
-  proto::Request x;
-  x.mutable_list()->set_of(whole.id);
-  x.mutable_list()->set_after(whole.after);
-  return x;
+  return node_.empty() ? steps_.next() : at_node(steps_.next(), node_);
 }
 
 output_step output_reader::on_reply(const proto::Reply& x) {
-  output_step out;
-  auto code = static_cast<ec>(x.error().code());
+  auto code = code_of(x.error());
   auto is_busy = code == ec::not_leader || code == ec::overloaded;
   if (x.has_error() && (is_busy || !task_ || !task_->is_reading())) {
-    out.failure = error{code, x.error().message()};
-    out.ends
+    out_.failure = to_error(x.error());
+    out_.ends
       = !is_busy && code != ec::unreachable && code != ec::deadline_exceeded;
-  } else if (run_) {
-    on_run_reply(x, out);
-  } else if (path_) {
-    path_->on_reply(x);
-    begin_if_found(out);
-  } else if (task_) {
-    on_task_reply(x, out);
   } else {
-    on_level_reply(x, out);
+    steps_.on_reply(x);
+    out_.ends = steps_.is_done();
+    if (out_.ends && !steps_.answer())
+      out_.failure = steps_.answer().error();
   }
-  return out;
+  return std::exchange(out_, {});
 }
 
-// -- finding the task ---------------------------------------------------------
-
-void output_reader::on_run_reply(const proto::Reply& x, output_step& out) {
-  auto id = run_->on_reply(x, out);
-  if (!id)
-    return;
-  order_.node = run_->queried_node();
-  run_.reset();
-  find(*id + order_.name.substr(length_of_flow_name(order_.name)), out);
-}
-
-void output_reader::find(std::string path, output_step& out) {
-  path_.emplace(std::vector{std::move(path)});
-  begin_if_found(out);
-}
-
-void output_reader::begin_if_found(output_step& out) {
-  if (!path_->is_done())
-    return;
-  auto id = path_->found().front();
-  if (!id) {
-    out.ends = true;
-    out.failure = id.error();
-    return;
-  }
-  path_.reset();
-  begin(std::move(id.value()));
-}
-
-void output_reader::begin(std::string id) {
+output_reader::reading output_reader::read() {
   auto order = order_;
-  order.name = std::move(id);
-  task_.emplace(std::move(order), "", pace_);
+  order.name = co_await co_await find_task();
+  // All output is new if the task did not exist at first.
+  if (pace_.has_waited())
+    order.tail = order_.tail = std::nullopt;
+  auto whole = co_await read_task(order, "");
+  // The command of a trigger is the only job of its run.
+  while (whole && whole->jobs().count() == 1) {
+    order.name = whole->jobs().first();
+    whole = co_await read_task(order, "");
+  }
+  if (!whole)
+    co_return ok();
+  if (order_.attempt != 0)
+    co_return error{ec::invalid_argument,
+                    "each " + std::string{whole->has_jobs() ? "job" : "piece"}
+                      + " of task " + whole->id()
+                      + " has its own attempts; name one of them"};
+  has_parts_ = true;
+  began_ms_ = whole->progress().changed_ms();
+  co_await co_await read_parts(*whole, "");
+  out_.is_removed = false;
+  if (incomplete_ > 0)
+    co_return error{ec::unreachable, "the output of "
+                                       + std::to_string(incomplete_)
+                                       + (incomplete_ == 1 ? " task" : " tasks")
+                                       + " is incomplete"};
+  if (!has_output_)
+    out_.items.push_back({output_item::kind::remark,
+                          "no part of " + order_.name + " has written output"});
+  co_return ok();
 }
 
-// -- reading ------------------------------------------------------------------
+conversation<result<std::string>> output_reader::find_task() {
+  std::vector paths{order_.name};
+  if (begins_with_id(order_.name)) {
+    node_ = order_.node;
+  } else {
+    auto name = order_.name.substr(0, length_of_flow_name(order_.name));
+    auto source = co_await co_await find_runs(name, order_.node);
+    node_ = order_.node = source.node;
+    auto run = (co_await co_await find_last_run(source)).run;
+    out_.items.push_back({output_item::kind::remark,
+                          "run " + run.id() + " of " + name
+                            + (node_.empty() ? "" : " on node " + node_) + ' '
+                            + state_verb(run.state()) + ' '
+                            + state_name(run.state())
+                            + (source.has_other_nodes
+                                 ? "; use --node to see the run of another node"
+                                 : "")});
+    paths[0].replace(0, name.size(), run.id());
+  }
+  for (;;) {
+    auto id = (co_await find_paths(paths)).front();
+    if (id || id.error().cause != error_cause::early_path
+        || order_.follow == follow_mode::no)
+      co_return id;
+    if (!pace_.has_waited())
+      out_.items.push_back(
+        {output_item::kind::remark, "waiting: " + id.error().message});
+    pace_.slow_down();
+    co_await pace_.wait_for(paths[0].substr(0, paths[0].find('/')));
+  }
+}
 
-void output_reader::on_task_reply(const proto::Reply& x, output_step& out) {
-  task_->on_reply(x, out);
-  has_output_ = has_output_ || !out.items.empty();
-  if (!out.ends || (levels_.empty() && !task_->whole()))
-    return;
-  out.ends = false;
-  auto failure = std::exchange(out.failure, std::nullopt);
-  if (failure && !task_->never_ran()) {
-    task_->add_gap(std::move(failure->message), out);
+conversation<std::optional<proto::Task>>
+output_reader::read_task(output_order order, std::string label) {
+  auto& task = task_.emplace(order, label, pace_);
+  do {
+    auto& reply = co_await task.next();
+    task.on_reply(reply, out_);
+    has_output_ = has_output_ || !out_.items.empty();
+  } while (!out_.ends);
+  auto indirect = task.indirect();
+  if (!has_parts_ && !indirect)
+    co_return std::nullopt;
+  auto failure = std::exchange(out_.failure, std::nullopt);
+  if (failure && !task.never_ran()) {
+    task.add_gap(std::move(failure->message), out_);
     ++incomplete_;
   }
-  auto whole = task_->whole();
   task_.reset();
-  if (levels_.empty())
-    return open_parent(*whole, out);
-  // A rerun may have given parts to a job that had none.
-  if (whole)
-    enter(*whole, label_);
-  walk(out);
+  if (indirect && !indirect->reused_from().empty())
+    co_return co_await read_origin(*indirect, order, label);
+  co_return indirect;
 }
 
-void output_reader::open_parent(const proto::Task& x, output_step& out) {
-  // The command of a trigger is the only job of its run.
-  if (x.jobs().count() == 1)
-    return begin(x.jobs().first());
-  if (order_.attempt == 0)
-    return enter(x, "");
-  out.ends = true;
-  out.failure
-    = error{ec::invalid_argument,
-            "each " + std::string{x.has_jobs() ? "job" : "piece"} + " of task "
-              + x.id() + " has its own attempts; name one of them"};
-}
-
-void output_reader::enter(const proto::Task& x, std::string label) {
-  levels_.push_back({x.id(), std::move(label),
-                     x.has_jobs() ? x.jobs().count() : x.pieces().count(),
-                     has_ended(x.state())});
-}
-
-void output_reader::on_level_reply(const proto::Reply& x, output_step& out) {
-  auto& whole = levels_.back();
-  if (whole.has_more) {
-    whole.parts.assign(x.list().tasks().begin(), x.list().tasks().end());
-    whole.has_more = !x.list().next().empty();
-    return walk(out);
+conversation<std::optional<proto::Task>>
+output_reader::read_origin(proto::Task x, output_order order,
+                           std::string label) {
+  auto what
+    = (label.empty() ? "task " + x.id() : label) + " was " + reason_text(x);
+  if (x.reused_attempt() == 0) {
+    what += ", which has left the history with its output";
+    out_.is_removed = true;
+    if (has_parts_) {
+      out_.items.push_back({output_item::kind::gap, what});
+      ++incomplete_;
+    } else {
+      out_.failure = error{ec::not_found, what};
+    }
+    co_return std::nullopt;
   }
-  auto task = only_task(x, whole.id);
-  if (!task) {
-    out.ends = true;
-    out.failure = task.error();
-    return;
-  }
-  whole.has_ended = has_ended(task.value().state());
-  whole.has_more = true;
+  if (label.empty())
+    out_.items.push_back({output_item::kind::remark, what});
+  else
+    label += ", " + reason_text(x);
+  order.name = x.reused_from();
+  order.attempt = x.reused_attempt();
+  order.follow = follow_mode::no;
+  order.from_first = false;
+  co_return co_await read_task(order, label);
 }
 
-void output_reader::walk(output_step& out) {
-  while (!task_ && !levels_.empty()) {
-    auto& whole = levels_.back();
-    auto waits = order_.follow != follow_mode::no && !whole.has_ended;
-    if (whole.parts.empty()) {
-      if (whole.has_more)
-        return;
-      if (waits && whole.left > 0)
-        return pace_.slow_down();
-      levels_.pop_back();
+output_reader::reading output_reader::read_parts(proto::Task whole,
+                                                 std::string label) {
+  auto count = whole.has_jobs() ? whole.jobs().count() : whole.pieces().count();
+  auto left = count;
+  proto::Request list;
+  list.mutable_list()->set_of(whole.id());
+  for (;;) {
+    auto waits = order_.follow != follow_mode::no && !has_ended(whole.state());
+    auto page = (co_await list).list();
+    auto number = count - left;
+    auto unstarted = std::ranges::find_if(page.tasks(), [&](auto& x) {
+      // A piece is not listed before its turn, which may come late.
+      auto follows_gap = x.has_piece() && x.piece() != number++;
+      return waits
+             && (follows_gap || (x.attempt() == 0 && !has_ended(x.state())));
+    });
+    for (auto part = page.tasks().begin(); part != unstarted; ++part) {
+      list.mutable_list()->set_after(part->id());
+      left -= std::min(left, 1u);
+      co_await co_await read_part(*part, label_of_part(label, *part));
+    }
+    if (unstarted == page.tasks().end() && !page.next().empty())
       continue;
-    }
-    auto part = std::move(whole.parts.front());
-    whole.parts.pop_front();
-    if (waits && part.attempt() == 0 && !has_ended(part.state())) {
-      whole.parts.clear();
-      whole.has_more = false;
-      return pace_.slow_down();
-    }
-    whole.after = part.id();
-    whole.left -= std::min(whole.left, 1u);
-    if (failed_without_node(part)) {
-      out.items.push_back(
-        {output_item::kind::gap,
-         label_of_part(whole.label, part) + " never ran: " + part.cause()});
-      has_output_ = true;
-    } else if (part.attempt() > 0 && part.state() != proto::SKIPPED) {
-      begin_part(part);
-    }
+    if (unstarted == page.tasks().end() && (!waits || left == 0))
+      co_return ok();
+    pace_.slow_down();
+    auto& reply = co_await pace_.wait_for(whole.id());
+    whole.set_state((co_await only_task(reply, whole.id())).state());
   }
-  if (!task_)
-    end_walk(out);
 }
 
-void output_reader::begin_part(const proto::Task& x) {
-  label_ = label_of_part(levels_.back().label, x);
-  if (x.has_jobs() || x.has_pieces())
-    return enter(x, label_);
+output_reader::reading output_reader::read_part(proto::Task part,
+                                                std::string label) {
+  if (failed_without_node(part)) {
+    out_.items.push_back(
+      {output_item::kind::gap, label + " never ran: " + part.cause()});
+    has_output_ = true;
+    co_return ok();
+  }
+  // A job with `each` can be skipped after some of its pieces have run.
+  if (part.attempt() == 0
+      || (part.state() == proto::SKIPPED && !part.pieces().has_undecided()))
+    co_return ok();
+  if (part.has_jobs() || part.has_pieces())
+    co_return co_await read_parts(part, label);
   auto order = order_;
-  order.name = x.id();
+  order.name = part.id();
+  if (pace_.has_waited()
+      && (!has_ended(part.state()) || part.changed_ms() > began_ms_))
+    order.tail.reset();
   // Not following a part that has ended saves one request.
   auto is_over
-    = has_ended(x.state()) && (x.attempt() == 1 || !order.from_first);
+    = has_ended(part.state()) && (part.attempt() == 1 || !order.from_first);
   if (order.follow != follow_mode::no)
     order.follow = is_over ? follow_mode::no : follow_mode::task;
-  task_.emplace(std::move(order), label_, pace_);
-}
-
-void output_reader::end_walk(output_step& out) const {
-  out.ends = true;
-  out.is_removed = false;
-  if (incomplete_ > 0)
-    out.failure
-      = error{ec::unreachable, "the output of " + std::to_string(incomplete_)
-                                 + (incomplete_ == 1 ? " task" : " tasks")
-                                 + " is incomplete"};
-  else if (!has_output_)
-    out.items.push_back({output_item::kind::remark,
-                         "no part of " + order_.name + " has written output"});
+  auto reader = part.reused_from().empty() ? read_task(order, label)
+                                           : read_origin(part, order, label);
+  // A rerun may have given parts to a job that had none.
+  if (auto whole = co_await std::move(reader))
+    co_return co_await read_parts(*whole, label);
+  co_return ok();
 }
 
 } // namespace coppice

@@ -4,17 +4,14 @@
 #pragma once
 
 #include "proto/api.pb.h"
-#include "runtime/output/last_run_finder.hpp"
 #include "runtime/output/output_step.hpp"
 #include "runtime/output/task_output.hpp"
-#include "runtime/request/task_path.hpp"
+#include "runtime/request/conversation.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace coppice {
 
@@ -48,70 +45,46 @@ public:
 
   /// Returns the attempt that is being read; 0 for a task with parts.
   uint32_t attempt() const noexcept {
-    return task_ && levels_.empty() ? task_->attempt() : 0;
+    return task_ && !has_parts_ ? task_->attempt() : 0;
   }
 
 private:
-  /// A distributed job or a run whose parts are being read.
-  struct level {
-    std::string id;
-    /// The common prefix of the headings of its jobs or pieces.
-    std::string label;
-    /// Number of jobs or pieces that have not been read yet.
-    uint32_t left = 0;
-    /// Whether the task had ended before *parts* were listed.
-    bool has_ended = false;
-    /// Id of the last job or piece that was read.
-    std::string after{};
-    std::deque<proto::Task> parts{};
-    /// Whether another list request may return more parts after *parts*.
-    bool has_more = true;
-  };
+  using reading = conversation<result<>>;
 
-  /// Returns the next request, without the node that it must be sent to.
-  proto::Request unrouted_request() const;
+  reading read();
 
-  void on_run_reply(const proto::Reply& x, output_step& out);
+  /// Returns the id of the task that the order names.
+  conversation<result<std::string>> find_task();
 
-  /// Begins to look for the task that *path* names.
-  void find(std::string path, output_step& out);
+  /// Reads one task. Unless it has parts, its failure stays in `out_`.
+  /// @returns The task, if it has jobs or pieces instead of output.
+  conversation<std::optional<proto::Task>> read_task(output_order order,
+                                                     std::string label);
 
-  /// Begins to read the task once `path_` has resolved its id.
-  void begin_if_found(output_step& out);
+  /// Reads the output of the attempt that did the work of the reused task *x*.
+  conversation<std::optional<proto::Task>>
+  read_origin(proto::Task x, output_order order, std::string label);
 
-  void begin(std::string id);
+  /// Reads the jobs or pieces of *whole*, whose headings begin with *label*.
+  reading read_parts(proto::Task whole, std::string label);
 
-  void on_task_reply(const proto::Reply& x, output_step& out);
-
-  /// Continues with the parts of the task that was named.
-  void open_parent(const proto::Task& x, output_step& out);
-
-  void enter(const proto::Task& x, std::string label);
-
-  void on_level_reply(const proto::Reply& x, output_step& out);
-
-  /// Advances to the next job or piece that may have output, among those listed
-  /// so far.
-  void walk(output_step& out);
-
-  void begin_part(const proto::Task& x);
-
-  void end_walk(output_step& out) const;
+  reading read_part(proto::Task part, std::string label);
 
   output_order order_;
   output_pace pace_;
-
-  // The pending request belongs to the first of these members that is set.
-  std::optional<last_run_finder> run_;
-  std::optional<path_finder> path_;
+  /// The node that requests go to; empty for the cluster.
+  std::string node_;
+  /// The task that is being read.
   std::optional<task_output> task_;
-  std::vector<level> levels_;
-
-  /// Heading of the part that `task_` reads.
-  std::string label_;
+  /// The cluster's date when reading began; 0 if the task was not running.
+  int64_t began_ms_ = 0;
+  bool has_parts_ = false;
   bool has_output_ = false;
   /// Number of parts whose output could not be read to its end.
   uint64_t incomplete_ = 0;
+  /// What the current reply has caused so far.
+  output_step out_;
+  reading steps_ = read();
 };
 
 } // namespace coppice

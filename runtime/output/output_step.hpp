@@ -33,9 +33,13 @@ struct output_order {
   /// Only this attempt; 0: the latest.
   uint32_t attempt = 0;
   follow_mode follow = follow_mode::no;
-  /// With `follow_mode::task`: begins with the first attempt.
+  /// With `follow_mode::task`: begins with the first attempt, and adds the
+  /// items that tell which output is that of an undisturbed run.
   bool from_first = false;
+  /// The command has `separate_streams`.
+  bool has_streams = false;
   /// Begins with this many of the last lines that each task has written so far.
+  /// A follower gets all lines of the parts that write while it waits.
   std::optional<uint64_t> tail{};
 };
 
@@ -44,18 +48,31 @@ struct output_item {
   enum class kind {
     /// Bytes that a task wrote.
     data,
+    /// With `has_streams`: bytes that are not known to be standard output.
+    errors,
     /// Says why output is missing at this place.
     gap,
     /// Names the attempt, job or piece whose output follows.
     heading,
     /// For people only; the output is complete without it.
     remark,
+    /// With `from_first`: the attempt named by the text repeats work, so the
+    /// task's data beyond `kept_bytes` is void.
+    restart,
+    /// With `from_first`: the attempt named by the text may repeat an unknown
+    /// part of the data.
+    overlap,
+    /// With `from_first`: the task's output has ended, ...
+    end,
+    /// ... and a part that no later attempt has replaced is missing.
+    incomplete_end,
   };
 
   kind what = kind::data;
   std::string text;
   /// Size of a gap; 0 if it is unknown.
   uint64_t missing_bytes = 0;
+  uint64_t kept_bytes = 0;
 };
 
 /// The result of passing one reply to a reader.

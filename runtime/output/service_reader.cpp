@@ -8,7 +8,7 @@
 
 #include <algorithm>
 #include <chrono>
-#include <set>
+#include <ranges>
 #include <string_view>
 #include <utility>
 
@@ -65,62 +65,54 @@ service_reader::service_reader(service_log_order order)
   // nop
 }
 
-proto::Request service_reader::next() const {
-  proto::Request request;
-  if (round_.empty()) {
-    request.mutable_services();
-    return request;
-  }
-  auto& x = *request.mutable_service_log() = order_.what;
-  x.set_node(round_.front().node);
-  auto& node = nodes_.at(x.node());
-  if (node.has_answered)
-    x.clear_tail();
-  for (auto& [id, file] : node.files) {
-    auto& mark = *x.add_marks();
-    mark.set_file(id);
-    mark.set_offset(file.offset);
-  }
-  return request;
-}
-
 output_step service_reader::on_reply(const proto::Reply& x) {
-  output_step out;
-  if (round_.empty() && x.has_error()) {
-    out.failure = error{static_cast<ec>(x.error().code()), x.error().message()};
-    return out;
+  steps_.on_reply(x);
+  out_.ends = steps_.is_done();
+  if (out_.ends) {
+    for (auto& [name, node] : nodes_)
+      for (auto& [id, file] : node.files)
+        flush_line(file.line, out_);
+    out_.failure = steps_.answer() ? failure_ : steps_.answer().error();
   }
-  if (round_.empty())
-    on_services(x.services(), out);
-  else if (x.has_error())
-    on_node_error(x.error(), out);
-  else
-    on_output(x.service_log(), out);
-  if (round_.empty() && !out.ends)
-    end_round(out);
-  return out;
+  return std::exchange(out_, {});
 }
 
-void service_reader::on_services(const proto::ServicesReply& x,
-                                 output_step& out) {
+conversation<result<>> service_reader::read() {
   auto& name = order_.what.service();
-  auto row = std::ranges::find_if(
-    x.services(), [&](auto& y) { return y.spec().name() == name; });
-  if (row == x.services().end())
-    return end(error{ec::not_found, "there is no service " + in_quotes(name)
-                                      + "; 'coppice service list' lists them"},
-               out);
-  if (auto okay = expect_output(row->spec(), order_.what); !okay)
-    return end(okay.error(), out);
-  if (instances_of(row->spec()) > 1 && !order_.what.has_instance())
-    has_labels_ = true;
-  plan_round(*row);
-  if (round_.empty() && !order_.follows)
-    out.items.push_back(
-      {output_item::kind::remark, "service " + name + " has not run yet"});
+  proto::Request look_up;
+  look_up.mutable_services();
+  for (;;) {
+    auto& reply = co_await look_up;
+    if (reply.has_error()) {
+      out_.failure = to_error(reply.error());
+      continue;
+    }
+    auto& all = reply.services().services();
+    auto row = std::ranges::find_if(
+      all, [&](auto& x) { return x.spec().name() == name; });
+    if (row == all.end())
+      co_return error{ec::not_found, "there is no service " + in_quotes(name)
+                                       + "; 'coppice service list' lists them"};
+    co_await expect_output(row->spec(), order_.what);
+    if (instances_of(row->spec()) > 1 && !order_.what.has_instance())
+      has_labels_ = true;
+    auto current = note_nodes(*row);
+    if (nodes_.empty() && !order_.follows)
+      out_.items.push_back(
+        {output_item::kind::remark, "service " + name + " has not run yet"});
+    for (auto is_former : {true, false})
+      for (auto& node : std::views::keys(nodes_))
+        if (current.contains(node) != is_former)
+          if (auto done = co_await read_node(node); !done)
+            note_error(node, done.error(), is_former);
+    if (!order_.follows)
+      co_return ok();
+    has_waited_ = true;
+    out_.pause = service_poll_interval;
+  }
 }
 
-void service_reader::plan_round(const proto::ServiceRow& row) {
+std::set<std::string> service_reader::note_nodes(const proto::ServiceRow& row) {
   auto& what = order_.what;
   std::set<std::string> current{what.node()};
   for (auto& x : row.places()) {
@@ -130,82 +122,71 @@ void service_reader::plan_round(const proto::ServiceRow& row) {
     nodes_.try_emplace(x.former_node());
     current.insert(x.node().empty() ? x.last_node() : x.node());
   }
-  nodes_.erase("");
-  current.erase("");
-  for (auto& [name, node] : nodes_)
-    if (!current.contains(name))
-      round_.push_back({name, true});
-  for (auto& name : current) {
+  for (auto& name : current)
     nodes_.try_emplace(name);
-    round_.push_back({name, false});
+  nodes_.erase("");
+  return current;
+}
+
+conversation<result<>> service_reader::read_node(std::string name) {
+  auto& node = nodes_.at(name);
+  for (;;) {
+    proto::Request request;
+    auto& wanted = *request.mutable_service_log() = order_.what;
+    wanted.set_node(name);
+    if (node.has_answered)
+      wanted.clear_tail();
+    for (auto& [id, file] : node.files) {
+      auto& mark = *wanted.add_marks();
+      mark.set_file(id);
+      mark.set_offset(file.offset);
+    }
+    auto& log = (co_await granted{request}).service_log();
+    node.has_answered = true;
+    node.last_error.clear();
+    std::map<uint64_t, file_state> files;
+    for (auto& part : log.parts()) {
+      files.insert(node.files.extract(part.file()));
+      add_part(name, part, files[part.file()]);
+    }
+    for (auto& [id, deleted] : node.files)
+      flush_line(deleted.line, out_);
+    node.files = std::move(files);
+    if (!log.has_more())
+      co_return ok();
   }
 }
 
-void service_reader::on_output(const proto::ServiceLogReply& x,
-                               output_step& out) {
-  auto& node = nodes_.at(round_.front().node);
-  node.has_answered = true;
-  node.last_error.clear();
-  std::map<uint64_t, file_state> files;
-  for (auto& part : x.parts()) {
-    files.insert(node.files.extract(part.file()));
-    add_part(part, files[part.file()], out);
-  }
-  for (auto& [id, deleted] : node.files)
-    flush_line(deleted.line, out);
-  node.files = std::move(files);
-  if (!x.has_more())
-    round_.pop_front();
-}
-
-void service_reader::on_node_error(const proto::Error& why, output_step& out) {
-  auto [name, is_former] = std::move(round_.front());
-  round_.pop_front();
-  error node_error{static_cast<ec>(why.code()),
-                   "no output from node " + name + ": " + why.message()};
-  if (std::exchange(nodes_.at(name).last_error, node_error.message)
-      == node_error.message)
+void service_reader::note_error(const std::string& node, error why,
+                                bool is_former) {
+  why.message = "no output from node " + node + ": " + why.message;
+  if (std::exchange(nodes_.at(node).last_error, why.message) == why.message)
     return;
   // Earlier failures become gaps; the last one becomes the final error.
-  auto gap = is_former || order_.follows ? std::optional{node_error}
-                                         : std::exchange(failure_, node_error);
+  auto gap = is_former || order_.follows ? std::optional{why}
+                                         : std::exchange(failure_, why);
   if (gap)
-    out.items.push_back({output_item::kind::gap, gap->message});
+    out_.items.push_back({output_item::kind::gap, gap->message});
 }
 
-void service_reader::add_part(const proto::ServiceLogReply::Part& x,
-                              file_state& file, output_step& out) {
-  auto& node = round_.front().node;
+void service_reader::add_part(const std::string& node,
+                              const proto::ServiceLogReply::Part& x,
+                              file_state& file) {
   auto who = order_.what.service() + '/' + std::to_string(x.instance());
   file.offset = x.next();
   if (x.left_out() > 0)
-    out.items.push_back(
+    out_.items.push_back(
       {output_item::kind::gap,
        "node " + node + " keeps only worker.output_max of " + who,
        x.left_out()});
   if (x.data().empty())
     return;
   if (has_labels_)
-    return add_labelled(x.data(), who + '@' + node + " | ", file.line, out);
+    return add_labelled(x.data(), who + '@' + node + " | ", file.line, out_);
   if (auto before = std::exchange(last_node_, node);
       !before.empty() && before != node)
-    out.items.push_back({output_item::kind::heading, "node " + node});
-  out.items.push_back({output_item::kind::data, x.data()});
-}
-
-void service_reader::end_round(output_step& out) {
-  if (!order_.follows)
-    return end(failure_, out);
-  has_waited_ = true;
-  out.pause = service_poll_interval;
-}
-
-void service_reader::end(std::optional<error> why, output_step& out) {
-  for (auto& [name, node] : nodes_)
-    for (auto& [id, file] : node.files)
-      flush_line(file.line, out);
-  out.ends = true;
-  out.failure = std::move(why);
+    out_.items.push_back({output_item::kind::heading, "node " + node});
+  out_.items.push_back({output_item::kind::data, x.data()});
 }
 
 } // namespace coppice

@@ -5,11 +5,12 @@
 
 #include "proto/api.pb.h"
 #include "runtime/output/output_step.hpp"
+#include "runtime/request/conversation.hpp"
 
 #include <cstdint>
-#include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 
 namespace coppice {
@@ -30,8 +31,14 @@ class service_reader {
 public:
   explicit service_reader(service_log_order order);
 
+  service_reader(const service_reader&) = delete;
+
+  service_reader& operator=(const service_reader&) = delete;
+
   /// Returns the next request to send.
-  proto::Request next() const;
+  const proto::Request& next() const {
+    return steps_.next();
+  }
 
   /// Handles the reply to `next`, which may be an error.
   output_step on_reply(const proto::Reply& x);
@@ -55,38 +62,31 @@ private:
     std::string last_error;
   };
 
-  /// A node that this round has yet to read.
-  struct visit {
-    std::string node;
-    bool is_former = false;
-  };
+  conversation<result<>> read();
 
-  void on_services(const proto::ServicesReply& x, output_step& out);
+  /// Returns the nodes that run the service or last ran it, and adds the former
+  /// ones to `nodes_`.
+  std::set<std::string> note_nodes(const proto::ServiceRow& row);
 
-  void plan_round(const proto::ServiceRow& row);
+  /// Reads all new output of a node.
+  conversation<result<>> read_node(std::string name);
 
-  void on_output(const proto::ServiceLogReply& x, output_step& out);
+  void note_error(const std::string& node, error why, bool is_former);
 
-  void on_node_error(const proto::Error& why, output_step& out);
-
-  void add_part(const proto::ServiceLogReply::Part& x, file_state& file,
-                output_step& out);
-
-  void end_round(output_step& out);
-
-  void end(std::optional<error> why, output_step& out);
+  void add_part(const std::string& node, const proto::ServiceLogReply::Part& x,
+                file_state& file);
 
   service_log_order order_;
   std::map<std::string, node_state> nodes_;
-  /// The nodes left to read in this round; empty while the reader looks up
-  /// where the service runs.
-  std::deque<visit> round_;
   bool has_labels_ = false;
   bool has_waited_ = false;
   /// The node that the last unlabelled output came from.
   std::string last_node_;
   /// Why the output of a node that runs the service is missing.
   std::optional<error> failure_;
+  /// What the current reply has caused so far.
+  output_step out_;
+  conversation<result<>> steps_ = read();
 };
 
 } // namespace coppice

@@ -7,39 +7,29 @@
 
 namespace coppice {
 
-uint64_t tail_search::window_begin() const noexcept {
-  return *end_ - std::min<uint64_t>(*end_, window_bytes_);
-}
-
-void tail_search::ask(proto::LogRequest& out) const {
-  out.set_offset(end_ ? window_begin() : 0);
-  out.set_limit(end_ ? static_cast<uint32_t>(*end_ - window_begin()) : 1);
-}
-
-std::optional<tail_search::start>
-tail_search::on_reply(const proto::LogReply& x) {
-  if (!end_) {
-    if (lines_ == 0)
-      return start{x.size()};
-    if (x.size() <= 1)
-      return start{};
-    // The last byte ends a line, whatever it is.
-    end_ = x.size() - 1;
-    return std::nullopt;
+conversation<tail_start> find_tail(uint64_t lines, uint32_t window_bytes) {
+  proto::Request request;
+  request.mutable_log()->set_limit(1);
+  auto size = (co_await request).log().size();
+  if (lines == 0)
+    co_return {size};
+  // The last byte ends a line, whatever it is.
+  for (auto end = std::max<uint64_t>(size, 1) - 1; end > 0;) {
+    auto wanted = end - std::min<uint64_t>(end, window_bytes);
+    request.mutable_log()->set_offset(wanted);
+    request.mutable_log()->set_limit(static_cast<uint32_t>(end - wanted));
+    auto& log = (co_await request).log();
+    if (log.next() < end || log.next() < log.data().size())
+      co_return {end, true};
+    auto begin = log.next() - log.data().size();
+    for (auto at = end; at > begin; --at)
+      if (log.data()[at - 1 - begin] == '\n' && --lines == 0)
+        co_return {at};
+    if (begin > wanted)
+      co_return {begin, true};
+    end = begin;
   }
-  auto& data = x.data();
-  if (x.next() < *end_ || x.next() < data.size())
-    return start{*end_, true};
-  auto begin = x.next() - data.size();
-  for (auto at = *end_; at > begin; --at)
-    if (data[at - 1 - begin] == '\n' && --lines_ == 0)
-      return start{at};
-  if (begin > window_begin())
-    return start{begin, true};
-  if (begin == 0)
-    return start{};
-  end_ = begin;
-  return std::nullopt;
+  co_return {};
 }
 
 } // namespace coppice

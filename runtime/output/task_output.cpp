@@ -3,7 +3,9 @@
 
 #include "runtime/output/task_output.hpp"
 
+#include "runtime/refusal.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/spec/task_files.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 
@@ -24,6 +26,8 @@ constexpr int max_node_retries = 40;
 constexpr int64_t clock_difference_ms = 60'000;
 
 const char* why_output_is_omitted(const proto::LogReply& x) {
+  if (x.is_stored())
+    return "its node cannot show it, and the store of files has only a part";
   return x.is_kept_end()
            ? "its node cannot show it, and the managers keep only the end"
            : "its node keeps only worker.output_max";
@@ -41,8 +45,14 @@ bool is_unfinished_attempt(const proto::Attempt& x) {
   return x.ended_ms() == 0;
 }
 
-error error_in_log_reply(const proto::Reply& x) {
-  return {static_cast<ec>(x.error().code()), x.error().message()};
+/// Returns whether *x* continues the command or the folder of an earlier
+/// attempt. Until *x* has ended, that shows only in that it has read no
+/// checkpoint.
+bool is_takeover(const proto::Attempt& x, const proto::Attempt& last) {
+  return x.continues() > 0
+         || (x.resumed_bytes() == 0
+             && (!last.has_checkpoint_output()
+                 || last.checkpoint_output().has_bytes()));
 }
 
 void end_step_with_error(error why, output_step& out) {
@@ -93,7 +103,7 @@ task_output::task_output(output_order order, std::string label,
   if (order_.attempt != 0 && order_.follow == follow_mode::task)
     order_.follow = follow_mode::attempt;
   if (order_.tail)
-    tail_.emplace(*order_.tail);
+    tail_ = find_tail(*order_.tail);
 }
 
 proto::Request task_output::next() const {
@@ -102,24 +112,36 @@ proto::Request task_output::next() const {
     auto& log = *x.mutable_log();
     log.set_id(order_.name);
     log.set_attempt(attempt_);
-    log.set_offset(offset_);
-    if (tail_)
-      tail_->ask(log);
+    log.set_offset(tail_ ? tail_->next().log().offset() : offset_);
+    log.set_limit(tail_ ? tail_->next().log().limit() : 0);
+    log.set_wants_streams(order_.has_streams);
   } else if (phase_ == phase::inspect_task) {
     x.mutable_get()->add_ids(order_.name);
     x.mutable_get()->set_full(true);
   } else {
     x = pace_->wait_for(order_.name);
+    x.mutable_get()->set_full(phase_ != phase::wait);
   }
   return x;
 }
 
 void task_output::on_reply(const proto::Reply& x, output_step& out) {
-  if (phase_ != phase::read) {
-    auto task = only_task(x, order_.name);
-    return task ? on_task(task.value(), out)
-                : end_step_with_error(task.error(), out);
-  }
+  if (phase_ == phase::read)
+    on_log(x, out);
+  else if (auto task = only_task(x, order_.name))
+    on_task(task.value(), out);
+  else
+    end_step_with_error(task.error(), out);
+  if (out.ends && order_.from_first && !indirect_)
+    out.items.push_back({log_.gap == log_gap::none
+                           ? output_item::kind::end
+                           : output_item::kind::incomplete_end,
+                         {}});
+}
+
+// -- output -------------------------------------------------------------------
+
+void task_output::on_log(const proto::Reply& x, output_step& out) {
   // Stays with this attempt, even if there is a later one.
   if (attempt_ == 0)
     attempt_ = x.log().attempt();
@@ -127,13 +149,11 @@ void task_output::on_reply(const proto::Reply& x, output_step& out) {
     failed_read_ = x;
     phase_ = phase::inspect_task;
   } else if (tail_) {
-    seek(x.log(), out);
+    seek(x, out);
   } else {
     on_output(x.log(), out);
   }
 }
-
-// -- output -------------------------------------------------------------------
 
 void task_output::on_output(const proto::LogReply& x, output_step& out) {
   pace_->reset_node_retries();
@@ -147,34 +167,79 @@ void task_output::on_output(const proto::LogReply& x, output_step& out) {
   }
 }
 
-void task_output::seek(const proto::LogReply& x, output_step& out) {
-  if (x.size() == 0 && !x.data().empty())
-    remark("is shown in full: its node runs an older version, which cannot "
-           "show only the last lines",
-           out);
-  auto start = tail_->on_reply(x);
-  if (!start)
+void task_output::seek(const proto::Reply& x, output_step& out) {
+  tail_->on_reply(x);
+  if (!tail_->is_done())
     return;
+  auto start = tail_->answer();
   tail_.reset();
-  offset_ = start->offset;
-  if (start->is_after_gap)
+  offset_ = start.offset;
+  if (start.is_after_gap)
     add_gap(std::string{"earlier output is missing: "}
-              + why_output_is_omitted(x),
+              + why_output_is_omitted(x.log()),
             out);
 }
 
+void task_output::select_log(const proto::LogReply& x) {
+  if (std::exchange(log_.attempt, attempt_) == attempt_)
+    return;
+  auto first = x.first_attempt() > 0 ? x.first_attempt() : attempt_;
+  if (first == log_.first_attempt) {
+    offset_ = log_.shown;
+    log_.gap = log_.gap == log_gap::for_good ? log_.gap : log_gap::none;
+    return;
+  }
+  if (log_.gap != log_gap::none || first < log_.first_attempt)
+    log_.gap = log_gap::for_good;
+  log_.first_attempt = first;
+  log_.shown = 0;
+}
+
 void task_output::print(const proto::LogReply& x, output_step& out) {
+  select_log(x);
+  if (x.streams().is_incomplete() && log_.gap != log_gap::for_good) {
+    add_gap("its node could not record all of the standard output", out);
+    log_.gap = log_gap::for_good;
+  }
   if (x.next() <= offset_)
     return;
   auto begin = offset_of_reply_data(x);
   if (begin > offset_)
     add_gap(why_output_is_omitted(x), out, begin - offset_);
   // The end that the managers keep may overlap with what the node has shown.
-  auto data = x.data().substr(offset_ - std::min(offset_, begin));
-  if (!data.empty())
-    add({output_item::kind::data, std::move(data)}, out);
-  offset_ = x.next();
+  offset_ = std::max(offset_, begin);
+  if (order_.has_streams && (x.is_kept_end() || x.is_stored())
+      && !x.has_streams()) {
+    if (log_.gap == log_gap::none)
+      add_gap("its node cannot show the rest, and the cluster's copy does not "
+              "tell standard output from standard error",
+              out);
+    add_data(output_item::kind::errors, x, x.next(), out);
+  } else {
+    if (offset_ > log_.shown)
+      log_.gap = log_gap::for_good;
+    auto& bounds = x.streams().bounds();
+    for (auto i = 0; i < bounds.size(); ++i)
+      add_data(i % 2 == 0 ? output_item::kind::errors : output_item::kind::data,
+               x, bounds[i], out);
+    add_data(x.has_streams() ? output_item::kind::errors
+                             : output_item::kind::data,
+             x, x.next(), out);
+    log_.shown = offset_;
+  }
   pace_->speed_up();
+}
+
+void task_output::add_data(output_item::kind what, const proto::LogReply& x,
+                           uint64_t end, output_step& out) {
+  end = std::min(end, x.next());
+  if (end <= offset_)
+    return;
+  add({what, x.data().substr(offset_ - offset_of_reply_data(x), end - offset_)},
+      out);
+  log_.size += what == output_item::kind::data ? end - offset_ : 0;
+  offset_ = end;
+  log_.has_output = true;
 }
 
 void task_output::add(output_item x, output_step& out) {
@@ -186,6 +251,7 @@ void task_output::add(output_item x, output_step& out) {
 
 void task_output::add_gap(std::string why, output_step& out, uint64_t bytes) {
   add({output_item::kind::gap, std::move(why), bytes}, out);
+  log_.gap = std::max(log_.gap, log_gap::at_end);
 }
 
 void task_output::remark(const char* what, output_step& out) const {
@@ -197,16 +263,20 @@ void task_output::remark(const char* what, output_step& out) const {
 // -- the task -----------------------------------------------------------------
 
 void task_output::on_task(const proto::Task& x, output_step& out) {
-  if (x.has_jobs() || x.has_pieces()) {
-    task_with_parts_ = x;
+  auto wants_latest = order_.attempt == 0 || order_.attempt == x.attempt();
+  if (x.has_jobs() || x.has_pieces()
+      || (wants_latest && !x.reused_from().empty())) {
+    indirect_ = x;
     out.ends = true;
   } else if (phase_ == phase::between) {
     if (x.attempt() > attempt_)
-      begin_next_attempt(out);
+      begin_next_attempt(x, out);
     else if (has_ended(x.state()))
       out.ends = true;
     else
       pace_->slow_down();
+  } else if (phase_ == phase::origin) {
+    on_origin(x, out);
   } else if (x.attempt() == 0 && attempt_ <= 1 && x.attempts().empty()) {
     on_unstarted(x, out);
   } else if (phase_ == phase::inspect_task) {
@@ -217,6 +287,65 @@ void task_output::on_task(const proto::Task& x, output_step& out) {
     if (has_ended(x.state()) && std::exchange(reread_after_end_, true))
       out.pause = max_output_poll_wait;
     phase_ = phase::read;
+  }
+}
+
+void task_output::on_origin(const proto::Task& x, output_step& out) {
+  auto i = std::ranges::find(x.attempts(), attempt_, &proto::Attempt::number);
+  auto is_known = i != x.attempts().end();
+  auto has_started
+    = is_known && (i->started_ms() != 0 || i->outcome() == proto::SUCCEEDED);
+  if (is_known && !has_started && is_unfinished_attempt(*i))
+    return pace_->slow_down();
+  phase_ = phase::read;
+  auto& last = is_known && i != x.attempts().begin()
+                 ? *std::prev(i)
+                 : proto::Attempt::default_instance();
+  if (!has_started)
+    return;
+  // A backup lacks the attempts that began after it was made.
+  auto is_forgotten
+    = !log_.starts.empty()
+      && std::ranges::count(x.attempts(), log_.starts.rbegin()->first,
+                            &proto::Attempt::number)
+           == 0;
+  if (is_takeover(*i, last)) {
+    if (is_forgotten)
+      out.items.push_back({output_item::kind::overlap, attempt_name()});
+    return;
+  }
+  if (i->resumed_bytes() < 0) {
+    out.items.push_back(
+      {output_item::kind::restart, attempt_name() + " has started over"});
+    log_ = {};
+  } else if (!resumes(x.spec().exec())) {
+    rewind_to(last.checkpoint_output(), out);
+  } else if (log_.size > 0
+             && (last.fell_back() || last.reason() == proto::RESTORED
+                 || is_forgotten)) {
+    out.items.push_back({output_item::kind::overlap, attempt_name()});
+  }
+  log_.starts[attempt_] = log_.size;
+}
+
+void task_output::rewind_to(const proto::OutputMark& x, output_step& out) {
+  auto later = log_.starts.upper_bound(x.attempt());
+  auto kept
+    = (later == log_.starts.begin() ? 0 : std::prev(later)->second) + x.bytes();
+  // A restore can bring back a checkpoint whose output has been replaced.
+  auto is_replaced = std::any_of(later, log_.starts.end(),
+                                 [kept](auto& y) { return y.second < kept; });
+  if (kept > log_.size || is_replaced) {
+    log_.gap = log_gap::for_good;
+  } else if (x.has_bytes()) {
+    if (std::exchange(log_.size, kept) > kept)
+      out.items.push_back(
+        {output_item::kind::restart,
+         attempt_name() + " repeats the work since its checkpoint", 0, kept});
+    if (log_.gap == log_gap::at_end)
+      log_.gap = log_gap::none;
+  } else if (kept < log_.size) {
+    out.items.push_back({output_item::kind::overlap, attempt_name()});
   }
 }
 
@@ -232,11 +361,15 @@ void task_output::on_unstarted(const proto::Task& x, output_step& out) {
 void task_output::on_inspected_task(const proto::Task& x, output_step& out) {
   if (attempt_ == 0)
     attempt_ = x.attempt();
-  if (error_in_log_reply(failed_read_).code == ec::forbidden)
-    return end_step_with_error(error_in_log_reply(failed_read_), out);
+  if (code_of(failed_read_.error()) == ec::forbidden)
+    return end_step_with_error(to_error(failed_read_.error()), out);
   auto attempt
     = std::ranges::find(x.attempts(), attempt_, &proto::Attempt::number);
   phase_ = phase::read;
+  // A task that was restored before its first attempt has no attempt 1.
+  if (attempt == x.attempts().end() && order_.follow == follow_mode::task
+      && offset_ == 0 && x.attempt() > attempt_)
+    return begin_next_attempt(x, out);
   if (attempt == x.attempts().end())
     return abandon_attempt_output(
       x,
@@ -250,13 +383,13 @@ void task_output::on_inspected_task(const proto::Task& x, output_step& out) {
                     && (x.attempt() > attempt_ || !has_ended(x.state()));
     return has_more ? end_attempt(out) : end_without_run(x, out);
   }
-  auto code = error_in_log_reply(failed_read_).code;
+  auto code = code_of(failed_read_.error());
   if (!failed_read_.has_error() || code == ec::unreachable
       || code == ec::deadline_exceeded)
     return on_absent(x, *attempt, out);
   // The attempt may have started between the two replies.
   if (code != ec::not_found || std::exchange(reread_after_start_, true))
-    abandon_attempt_output(x, error_in_log_reply(failed_read_), out);
+    abandon_attempt_output(x, to_error(failed_read_.error()), out);
 }
 
 void task_output::on_missing(const proto::Task& x,
@@ -307,7 +440,7 @@ void task_output::on_absent(const proto::Task& x, const proto::Attempt& attempt,
       return;
     }
   if (failed_read_.has_error()) {
-    auto why = error_in_log_reply(failed_read_);
+    auto why = to_error(failed_read_.error());
     if (offset_ > 0)
       why.message = "the rest, if any, is missing: " + why.message;
     return abandon_attempt_output(x, std::move(why), out);
@@ -347,9 +480,16 @@ void task_output::abandon_attempt_output(const proto::Task& x, error why,
   end_attempt(out);
 }
 
-void task_output::begin_next_attempt(output_step& out) {
-  ++attempt_;
-  phase_ = phase::read;
+void task_output::begin_next_attempt(const proto::Task& x, output_step& out) {
+  // An attempt whose node was absent may be taken over, too.
+  if (log_.first_attempt == 0)
+    log_.first_attempt = attempt_;
+  // Numbers are skipped after a restore.
+  auto next = std::ranges::upper_bound(x.attempts(), attempt_, {},
+                                       &proto::Attempt::number);
+  attempt_ = next == x.attempts().end() ? x.attempt() : next->number();
+  auto has_shown = log_.has_output || log_.gap != log_gap::none;
+  phase_ = order_.from_first && has_shown ? phase::origin : phase::read;
   offset_ = 0;
   tail_.reset();
   reread_after_start_ = false;
@@ -366,7 +506,7 @@ void task_output::end_without_run(const proto::Task& x, output_step& out) {
   std::string why = " has not started yet";
   if (has_ended(x.state()))
     why = " never ran, so it has no output: "
-          + (x.has_error() ? x.error().message() : describe(x.reason()));
+          + (x.has_error() ? x.error().message() : reason_text(x));
   end_step_with_error({ec::not_found, "task " + order_.name + why}, out);
 }
 

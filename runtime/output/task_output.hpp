@@ -9,6 +9,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -78,10 +79,10 @@ public:
     return attempt_;
   }
 
-  /// Once reading has ended: returns the task if it has jobs or pieces instead
-  /// of output.
-  const std::optional<proto::Task>& whole() const noexcept {
-    return task_with_parts_;
+  /// Once reading has ended: returns the task if other tasks have its output,
+  /// because it has jobs or pieces, or was reused.
+  const std::optional<proto::Task>& indirect() const noexcept {
+    return indirect_;
   }
 
   /// Once reading has ended: returns whether no node ever ran the task.
@@ -99,13 +100,46 @@ private:
     wait,
     /// Waits for another attempt, or the end of the task.
     between,
+    /// Waits for the start of a later attempt, to see whether it resumes.
+    origin,
+  };
+
+  enum class log_gap {
+    none,
+    /// Closes if a later attempt takes over the command, and with it the log.
+    at_end,
+    for_good,
+  };
+
+  /// What was shown since the task last started over.
+  struct shown_log {
+    bool has_output = false;
+    log_gap gap = log_gap::none;
+    /// The attempt that began the latest log, and the last one that wrote it.
+    uint32_t first_attempt = 0;
+    uint32_t attempt = 0;
+    /// Offset up to which that log was shown with its streams.
+    uint64_t shown = 0;
+    /// Size of the data that is not void.
+    uint64_t size = 0;
+    /// Where the part of each later attempt begins, except for takeovers.
+    std::map<uint32_t, uint64_t> starts;
   };
 
   // -- output -----------------------------------------------------------------
 
   void on_output(const proto::LogReply& x, output_step& out);
 
-  void seek(const proto::LogReply& x, output_step& out);
+  void seek(const proto::Reply& x, output_step& out);
+
+  void on_log(const proto::Reply& x, output_step& out);
+
+  /// Skips what was shown already, if the attempt shares an earlier one's log.
+  void select_log(const proto::LogReply& x);
+
+  /// Adds the data of *x* from `offset_` to *end*.
+  void add_data(output_item::kind what, const proto::LogReply& x, uint64_t end,
+                output_step& out);
 
   /// Adds what is new in *x*.
   void print(const proto::LogReply& x, output_step& out);
@@ -118,6 +152,11 @@ private:
   // -- the task ---------------------------------------------------------------
 
   void on_task(const proto::Task& x, output_step& out);
+
+  void on_origin(const proto::Task& x, output_step& out);
+
+  /// Voids the data that followed the checkpoint from which an attempt resumes.
+  void rewind_to(const proto::OutputMark& x, output_step& out);
 
   void on_unstarted(const proto::Task& x, output_step& out);
 
@@ -143,7 +182,8 @@ private:
   void abandon_attempt_output(const proto::Task& x, error why,
                               output_step& out);
 
-  void begin_next_attempt(output_step& out);
+  /// @pre *x* has a later attempt.
+  void begin_next_attempt(const proto::Task& x, output_step& out);
 
   void end_without_run(const proto::Task& x, output_step& out);
 
@@ -155,7 +195,8 @@ private:
   phase phase_ = phase::read;
   uint32_t attempt_;
   uint64_t offset_ = 0;
-  std::optional<tail_search> tail_;
+  shown_log log_;
+  std::optional<conversation<tail_start>> tail_;
   /// Heading that is due before the next output.
   std::string heading_;
   /// The last reply in which the node returned no output.
@@ -164,7 +205,7 @@ private:
   /// started, or to have ended.
   bool reread_after_start_ = false;
   bool reread_after_end_ = false;
-  std::optional<proto::Task> task_with_parts_;
+  std::optional<proto::Task> indirect_;
   bool never_ran_ = false;
 };
 

@@ -16,9 +16,12 @@ progress_digest::progress_digest(const proto::ProgressState& x)
     has_had_line_error_(x.has_complained()) {
   if (!x.complaint().empty())
     line_error_ = x.complaint();
+  if (x.has_output_bytes())
+    output_bytes_ = x.output_bytes();
 }
 
-bool progress_digest::add(const line_cutter::line& line, int64_t now_ms) {
+bool progress_digest::add(const line_cutter::line& line, int64_t now_ms,
+                          std::optional<uint64_t> output_bytes) {
   if (line.truncated)
     return add_truncated(line.text);
   auto event = apply_progress_line(tree_, line.text);
@@ -28,8 +31,10 @@ bool progress_digest::add(const line_cutter::line& line, int64_t now_ms) {
     changed_ms_ = now_ms;
     return !std::exchange(changed_, true);
   }
-  if (auto* named = std::get_if<checkpoint_named>(&event.value()))
+  if (auto* named = std::get_if<checkpoint_named>(&event.value())) {
+    output_bytes_ = output_bytes;
     return add_checkpoint(std::move(named->path), now_ms);
+  }
   auto* given = std::get_if<result_given>(&event.value());
   if (!given)
     return false;
@@ -58,6 +63,10 @@ proto::CommandNews progress_digest::take_news() {
     *out.mutable_progress() = std::move(*x);
   for (auto& path : take_checkpoints())
     out.add_checkpoints(std::move(path));
+  if (output_bytes_ && !out.checkpoints().empty()) {
+    out.set_output_bytes(*output_bytes_);
+    out.set_output_ms(checkpoint_named_ms_);
+  }
   out.set_complaint(take_complaint().value_or(""));
   return out;
 }
@@ -76,6 +85,8 @@ proto::ProgressState progress_digest::state() const {
   *out.mutable_progress() = progress();
   out.set_checkpoint(named_);
   out.set_named_ms(checkpoint_named_ms_);
+  if (output_bytes_)
+    out.set_output_bytes(*output_bytes_);
   out.set_result(result_.text);
   out.set_result_lost(result_.lost);
   out.set_has_complained(has_had_line_error_);

@@ -36,9 +36,11 @@ public:
 
   /// Applies a line.
   /// @param now_ms Unix time in milliseconds.
+  /// @param output_bytes See `OutputMark`.
   /// @returns Whether a `take_` function has an update now, and had none
   ///          before.
-  bool add(const line_cutter::line& line, int64_t now_ms);
+  bool add(const line_cutter::line& line, int64_t now_ms,
+           std::optional<uint64_t> output_bytes = {});
 
   /// Returns the progress if it has changed since the last call.
   std::optional<proto::Progress> take_progress();
@@ -86,6 +88,7 @@ private:
   /// The last checkpoint that was named, and when.
   std::string named_;
   int64_t checkpoint_named_ms_ = 0;
+  std::optional<uint64_t> output_bytes_;
 
   result_given result_;
   std::optional<std::string> line_error_;

@@ -3,6 +3,7 @@
 
 #include "runtime/progress/progress_tree.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -32,13 +33,8 @@ std::string_view take_word(std::string_view& rest) {
 
 /// Parses a decimal number; refuses "nan", "inf" and hexadecimal numbers.
 std::optional<double> read_number(std::string_view word) {
-  double x = 0;
-  auto [end, code] = std::from_chars(word.data(), word.data() + word.size(), x,
-                                     std::chars_format::fixed);
-  if (code != std::errc{} || end != word.data() + word.size()
-      || !std::isfinite(x))
-    return std::nullopt;
-  return x;
+  auto x = parse_number<double>(word, std::chars_format::fixed);
+  return x && std::isfinite(*x) ? x : std::nullopt;
 }
 
 std::optional<double> read_percent(std::string_view word) {

@@ -81,23 +81,21 @@ result<bool> progress_tree::set_stage(std::string_view path,
                                       double percent) {
   if (weight && !is_weight(*weight))
     return bad("a weight must be a number above 0 and at most 1e9");
-  auto names = split_path(path);
-  if (!names)
-    return names.error();
+  auto names = COPPICE_TRY(split_path(path));
   // Walks existing stages first: a path that does not fit changes nothing.
   auto* at = &root_;
-  auto next = names.value().begin();
-  for (; next != names.value().end(); ++next) {
+  auto next = names.begin();
+  for (; next != names.end(); ++next) {
     auto i = find_stage(at->stages, *next);
     if (i == at->stages.end())
       break;
     at = &*i;
   }
-  auto missing = static_cast<size_t>(names.value().end() - next);
+  auto missing = static_cast<size_t>(names.end() - next);
   if (size_ + missing > max_stages)
     return bad("there are more than 1000 stages");
   size_ += missing;
-  for (; next != names.value().end(); ++next)
+  for (; next != names.end(); ++next)
     at = &at->stages.emplace_back(stage{std::string{*next}, 1, 0, {}});
   auto changed = missing > 0;
   if (weight)

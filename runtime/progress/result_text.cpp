@@ -21,7 +21,7 @@ std::string_view result_fault(std::string_view text) {
   return is_valid_utf8(text) ? "" : "it is not valid UTF-8";
 }
 
-std::vector<std::string> result_protocol_lines(std::string_view text) {
+std::string result_protocol_line(std::string_view text) {
   text = text.substr(0, max_result + 1);
   std::string flat = "result ";
   std::string exact = "result-lines ";
@@ -32,10 +32,9 @@ std::vector<std::string> result_protocol_lines(std::string_view text) {
     else
       exact += c;
   }
-  if (text.size() > max_result || text.find_first_of("\r\n") == text.npos)
-    return {flat};
-  // An older node understands only `result`, so both forms are sent.
-  return {flat, exact};
+  auto is_flat
+    = text.size() > max_result || text.find_first_of("\r\n") == text.npos;
+  return is_flat ? flat : exact;
 }
 
 std::optional<std::string> unescape_result(std::string_view text) {

@@ -21,9 +21,9 @@ inline constexpr std::string_view result_too_large
 /// Returns why *text* cannot be kept as a result; empty if it can.
 std::string_view result_fault(std::string_view text);
 
-/// Returns the lines of the progress protocol that report *text*, without their
-/// line feeds. A text that is too large gives a line that loses the result.
-std::vector<std::string> result_protocol_lines(std::string_view text);
+/// Returns the line of the progress protocol that reports *text*, without its
+/// line feed. A text that is too large gives a line that loses the result.
+std::string result_protocol_line(std::string_view text);
 
 /// Decodes the text of `result-lines`; `nullopt` if it has an unknown escape.
 std::optional<std::string> unescape_result(std::string_view text);

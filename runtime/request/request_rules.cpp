@@ -3,6 +3,7 @@
 
 #include "runtime/request/request_rules.hpp"
 
+#include "runtime/refusal.hpp"
 #include "runtime/request/request_table.hpp"
 #include "runtime/task/task_state.hpp"
 
@@ -63,7 +64,7 @@ request_effect effect_of(const proto::Request& x) {
 
 /// Returns whether *x*, the error of *request*, may pass in a moment.
 bool is_passing(const proto::Error& x, const proto::Request& request) {
-  auto code = static_cast<ec>(x.code());
+  auto code = code_of(x);
   if (code == ec::not_leader)
     return true;
   // A scheduling client that has all the tasks it may have must end some first.
@@ -101,9 +102,7 @@ bool is_settled_by_asking(const proto::Request& x) {
 
 std::optional<error> passing_refusal(const proto::Reply& reply,
                                      const proto::Request& x) {
-  auto found = [](const proto::Error& y) {
-    return error{static_cast<ec>(y.code()), y.message()};
-  };
+  auto found = [](const proto::Error& y) { return to_error(y); };
   if (reply.has_error() && is_passing(reply.error(), x))
     return found(reply.error());
   // Asking again is safe for accepted items: their keys are known.
@@ -113,7 +112,7 @@ std::optional<error> passing_refusal(const proto::Reply& reply,
   // A retry is not repeatable, so none of its tasks may have reached a leader.
   auto& retried = reply.retry().items();
   if (!retried.empty() && std::ranges::all_of(retried, [](auto& item) {
-        return static_cast<ec>(item.error().code()) == ec::not_leader;
+        return code_of(item.error()) == ec::not_leader;
       }))
     return found(retried[0].error());
   return std::nullopt;

@@ -63,8 +63,8 @@ proto::Request at_node(proto::Request x, const std::string& node);
 proto::Request request_in(const proto::NodeTasksRequest& x);
 
 /// Returns how long to pause before *x* is repeated, if it waits for the end of
-/// tasks but got *reply* early: earlier versions do not wait, nor do managers
-/// that hold too many requests.
+/// tasks but got *reply* early: a manager that holds too many requests does not
+/// wait.
 /// @param took Time from the request to the reply.
 std::chrono::milliseconds pause_after(const proto::Request& x,
                                       const proto::Reply& reply,
@@ -74,7 +74,6 @@ std::chrono::milliseconds pause_after(const proto::Request& x,
 uint32_t page_limit(const proto::ListRequest& x);
 
 /// Makes *x* ask for the tasks that failed or timed out, the latest end first.
-/// Older managers order them by their submit instead.
 /// @returns A clause that says with what that cannot be combined.
 result<> select_failed(proto::ListRequest& x);
 

@@ -103,6 +103,8 @@ constexpr request_rule table[] = {
   {R::kOutputs,       S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::viewer},
   {R::kRemoveOutputs, S::tasks,      A::nobody,             A::file_desk,     at_once, E::confirmed,  W::op},
   {R::kCheckChange,   S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::node},
+  {R::kMatchInputs,   S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::node},
+  {R::kFindWork,      S::everywhere, A::nobody,             A::file_desk,     barrier, E::none,       W::op},
   {R::kCheckpoint,    S::tasks,      A::nobody,             A::file_desk,     barrier, E::none,       W::op},
   {R::kChunks,        S::here,       A::nobody,             A::nobody,        at_once, E::repeatable, W::node},
   {R::kResolve,       S::here,       A::nobody,             A::nobody,        at_once, E::none,       W::viewer},

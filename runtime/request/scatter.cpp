@@ -5,6 +5,7 @@
 
 #include "runtime/error.hpp"
 #include "runtime/lease/lease_rules.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/submission.hpp"
 #include "runtime/text/task_token.hpp"
 
@@ -17,13 +18,6 @@ namespace coppice {
 
 namespace {
 
-proto::Error as_refusal(const error& x) {
-  proto::Error out;
-  out.set_code(static_cast<uint32_t>(x.code));
-  out.set_message(x.message);
-  return out;
-}
-
 std::vector<std::string> strings(const auto& xs) {
   return {xs.begin(), xs.end()};
 }
@@ -34,6 +28,7 @@ void add_id(proto::Request& to, const proto::Request& whole,
   switch (whole.kind_case()) {
     case proto::Request::kGet:
       to.mutable_get()->set_full(whole.get().full());
+      to.mutable_get()->set_wants_age(whole.get().wants_age());
       to.mutable_get()->set_wait_ms(whole.get().wait_ms());
       to.set_stale(whole.stale());
       return to.mutable_get()->add_ids(id);
@@ -132,7 +127,7 @@ void refuse_item(proto::Reply& to, int place, const error& why) {
                + to.retry().items_size() + to.hold().items_size();
   if (place >= items)
     to.Clear();
-  refuse(to, place, as_refusal(why));
+  refuse(to, place, refusal(why).error());
 }
 
 std::vector<std::string> ids_of(const proto::Request& x) {
@@ -147,6 +142,8 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return strings(x.hold().ids());
     case proto::Request::kRetryLatest:
       return {x.retry_latest().id()};
+    case proto::Request::kMatchInputs:
+      return {x.match_inputs().id()};
     case proto::Request::kChange:
       return {x.change().id()};
     case proto::Request::kCheckChange:
@@ -199,9 +196,9 @@ scatter(const proto::Request& x, const shard_finder& find, proto::Reply& out) {
     auto id = parse_task_id(text);
     auto shard = id ? find(id.value()) : std::nullopt;
     if (!id || !shard) {
-      refuse(out, place,
-             as_refusal(id ? error{ec::not_found, "there is no task " + text}
-                           : id.error()));
+      auto why
+        = id ? error{ec::not_found, "there is no task " + text} : id.error();
+      refuse(out, place, refusal(why).error());
       continue;
     }
     auto& part = parts[*shard];
@@ -267,8 +264,6 @@ proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
   for (auto& x : answers) {
     note_age(result, x);
     auto& page = *x.mutable_list();
-    if (!page.newest_first())
-      out.set_newest_first(false); // An earlier version sent it.
     for (auto& task : *page.mutable_tasks())
       tasks.emplace_back(place(date_of(task, page.by_end()), task.id()), &task);
     out.mutable_limited_runs()->MergeFrom(page.limited_runs());
@@ -303,10 +298,6 @@ proto::Reply merge_keyed_runs(std::vector<proto::Reply> answers) {
   proto::Reply result;
   auto& out = *result.mutable_list()->mutable_keyed();
   for (auto& x : answers) {
-    if (!x.list().has_keyed()) {
-      result.mutable_list()->clear_keyed();
-      return result;
-    }
     note_age(result, x);
     // End where the first page ends: nobody knows what follows there.
     auto& next = x.list().keyed().next();
@@ -330,6 +321,7 @@ proto::Reply merge_nodes(std::vector<proto::Reply> answers) {
     for (auto& node : *x.mutable_nodes()->mutable_nodes()) {
       auto& known = nodes[node.name()];
       auto leased = known.leased() + node.leased();
+      auto unsent_logs = known.unsent_logs() + node.unsent_logs();
       auto fenced = known.fenced() + node.fenced();
       auto connected = known.connected() || node.connected();
       auto heard = std::max(known.heard_ms(), node.heard_ms());
@@ -341,6 +333,7 @@ proto::Reply merge_nodes(std::vector<proto::Reply> answers) {
       known.set_quarantined(quarantined);
       *known.mutable_notes() = std::move(notes);
       known.set_leased(leased);
+      known.set_unsent_logs(unsent_logs);
       known.set_fenced(fenced);
       known.set_connected(connected);
       known.set_heard_ms(heard);

@@ -5,9 +5,8 @@
 
 #include "runtime/share/product_limits.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
-
-#include <boost/algorithm/string/case_conv.hpp>
 
 #include <chrono>
 
@@ -38,12 +37,18 @@ std::string of_token(const proto::TokenCommand& x) {
                          : "revoke token " + x.revoked();
 }
 
+std::string of_sign_in(const proto::SignInRequest& x) {
+  return x.has_open()         ? "sign in to the dashboard"
+         : x.has_close()      ? "sign out of the dashboard"
+         : x.is_for_browser() ? "create a token for the dashboard"
+                              : "create a token for Python";
+}
+
 std::string of_invitation(const proto::Identity& x) {
-  using boost::algorithm::to_lower_copy;
-  return "invite " + to_lower_copy(proto::Identity::Kind_Name(x.kind())) + ' '
+  return "invite " + to_lower(proto::Identity::Kind_Name(x.kind())) + ' '
          + x.name()
          + (x.kind() == proto::Identity::CLIENT
-              ? " as " + to_lower_copy(proto::TokenRole_Name(x.role()))
+              ? " as " + to_lower(proto::TokenRole_Name(x.role()))
               : "");
 }
 
@@ -161,8 +166,7 @@ std::string wish(const proto::Request& x) {
     case proto::Request::kInvited:
       return of_invitation(x.invited().holder());
     case proto::Request::kSignIn:
-      return x.sign_in().is_for_browser() ? "create a token for the dashboard"
-                                          : "create a token for Python";
+      return of_sign_in(x.sign_in());
     case proto::Request::kToken:
       return of_token(x.token().change());
     case proto::Request::kTrust:

@@ -68,7 +68,11 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
   uint32_t ready = 0;
   auto has_unhealthy_instance = false;
   std::string waits;
+  uint32_t places = 0;
   for (auto& place : x.places()) {
+    if (is_scaled_away(x, place))
+      continue;
+    ++places;
     auto is_current = place.revision() == x.revision();
     // If there is a good revision, the cluster reports the failure after it has
     // rolled back.
@@ -84,8 +88,7 @@ deploy_progress progress_of_start(const proto::ServiceRow& x) {
   }
   auto done = x.has_deploy() ? proven_instances(x) : std::min(ready, wanted);
   auto count = std::to_string(done) + " of " + std::to_string(wanted);
-  if (!x.has_deploy() && ready == wanted && waits.empty()
-      && x.places_size() == static_cast<int>(wanted))
+  if (!x.has_deploy() && ready == wanted && waits.empty() && places == wanted)
     return {progress_state::done, name + " runs, " + count + " ready"};
   return {progress_state::under_way,
           name + ", " + count + " done" + (waits.empty() ? "" : "; " + waits),

@@ -25,11 +25,16 @@ services_left find_left(const std::string& node, const proto::NodesReply& nodes,
              && has_code_for(row.spec(), x.service_classes())
              && labels_match(rules, labels);
     });
-    auto& list = can_move ? out.moving : out.staying;
-    for (auto& x : row.places())
-      if (x.node() == node && !is_over(x))
-        list += (list.empty() ? "" : ", ") + row.spec().name() + '/'
-                + std::to_string(x.instance());
+    for (auto& x : row.places()) {
+      if (x.node() != node || is_over(x))
+        continue;
+      auto name = row.spec().name() + '/' + std::to_string(x.instance());
+      auto& list = can_move && !x.has_data() ? out.moving : out.staying;
+      list += (list.empty() ? "" : ", ") + name;
+      if (x.has_data())
+        out.advice += "service " + name + " stays, because its data is there; "
+                      + describe_fresh_start(row, x.instance()) + '\n';
+    }
   }
   return out;
 }

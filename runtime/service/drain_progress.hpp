@@ -15,6 +15,8 @@ struct services_left {
   std::string moving;
   /// The instances that no other node can run.
   std::string staying;
+  /// A line for each of the latter that has data on the node.
+  std::string advice;
 };
 
 /// Returns the services that are still on *node*, split by whether another node

@@ -3,8 +3,10 @@
 
 #include "runtime/service/gauge_text.hpp"
 
+#include "runtime/text/strings.hpp"
+#include "runtime/text/user_text.hpp"
+
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <optional>
 #include <utility>
@@ -75,12 +77,8 @@ struct metric_line {
   std::optional<double> take_number() {
     static_cast<void>(take('+'));
     auto word = rest.substr(0, rest.find_first_of(" \t\r"));
-    auto* end = word.data() + word.size();
-    double x = 0;
-    auto read = std::from_chars(word.data(), end, x);
-    if (read.ec != std::errc{} || read.ptr != end || !std::isfinite(x))
-      return std::nullopt;
-    return x;
+    auto x = parse_number<double>(word);
+    return x && std::isfinite(*x) ? x : std::nullopt;
   }
 };
 
@@ -98,8 +96,7 @@ result<metric_selector> parse_metric(std::string_view text) {
 }
 
 result<double> read_gauge(std::string_view page, const metric_selector& x) {
-  if (page.starts_with("\xEF\xBB\xBF"))
-    page.remove_prefix(3);
+  page = without_byte_order_mark(page);
   std::optional<double> sum;
   auto has_name = false;
   while (!page.empty()) {

@@ -5,8 +5,8 @@
 
 #include "runtime/service/service_rules.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
-#include <charconv>
 #include <string>
 
 namespace coppice {
@@ -16,10 +16,8 @@ result<instance_name> parse_instance_name(std::string_view x) {
   if (slash == x.npos)
     return instance_name{x, std::nullopt};
   auto digits = x.substr(slash + 1);
-  auto* last = digits.data() + digits.size();
-  uint32_t number = 0;
-  auto [end, code] = std::from_chars(digits.data(), last, number);
-  if (code != std::errc{} || end != last || number >= max_service_instances)
+  auto number = parse_number<uint32_t>(digits);
+  if (!number || *number >= max_service_instances)
     return error{ec::invalid_argument,
                  "the instance must be a number from 0 to "
                    + std::to_string(max_service_instances - 1) + ", not "

@@ -3,6 +3,7 @@
 
 #include "runtime/service/journal_loader.hpp"
 
+#include "runtime/refusal.hpp"
 #include "runtime/service/service_calls.hpp"
 
 #include <exception>
@@ -70,8 +71,7 @@ void journal_loader::next() {
 
 void journal_loader::on_reply(const proto::Reply& x) {
   if (x.has_error())
-    return finish(
-      error{static_cast<ec>(x.error().code()), x.error().message()});
+    return finish(to_error(x.error()));
   if (!x.has_journal())
     return finish(
       error{ec::protocol_violation, "the answer is not about a journal"});

@@ -4,6 +4,7 @@
 #include "runtime/service/native_core.hpp"
 
 #include "runtime/sha256.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <exception>
@@ -30,7 +31,7 @@ uint64_t fingerprint_of(const proto::ServiceCall& x) {
   sha256 sum;
   sum.update(x.method() + '\n' + x.target() + '\n');
   sum.update(x.body());
-  return std::stoull(sum.finish().substr(0, 16), nullptr, 16);
+  return parse_number<uint64_t>(sum.finish().substr(0, 16), 16).value();
 }
 
 service_request to_request(const proto::ServiceCall& x) {

@@ -22,24 +22,20 @@ result<> call_guarded(const std::string& doing,
 result<std::unique_ptr<native_service>>
 instantiate(const service_classes::mapped_type& make) {
   std::unique_ptr<native_service> out;
-  auto made = call_guarded("its class cannot be instantiated", [&] {
+  COPPICE_TRY(call_guarded("its class cannot be instantiated", [&] {
     out = make();
     return ok();
-  });
-  if (!made)
-    return made.error();
+  }));
   return out;
 }
 
 result<std::string> save_and_verify(std::unique_ptr<native_service> x,
                                     const service_classes::mapped_type& make) {
   std::string state;
-  auto saved = call_guarded("its state cannot be saved", [&] {
+  COPPICE_TRY(call_guarded("its state cannot be saved", [&] {
     state = x->save();
     return ok();
-  });
-  if (!saved)
-    return saved.error();
+  }));
   x.reset(); // Frees its memory for the next object.
   auto loaded
     = call_guarded("load() failed", [&] { return make()->load(state); });

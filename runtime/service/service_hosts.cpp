@@ -25,7 +25,8 @@ bool is_same(const proto::ServiceReport& x, const proto::ServiceReport& y) {
   return x.service() == y.service() && x.instance() == y.instance()
          && x.epoch() == y.epoch() && x.status() == y.status()
          && x.address() == y.address() && x.why() == y.why()
-         && x.warning() == y.warning() && x.is_stopping() == y.is_stopping();
+         && x.warning() == y.warning() && x.is_stopping() == y.is_stopping()
+         && x.has_data() == y.has_data();
 }
 
 } // namespace
@@ -66,8 +67,7 @@ bool service_hosts::heard(const proto::ServicesRequest& x, time_point now) {
   known.asked = now;
   known.known = x.known();
   known.own_machine_only = x.own_machine_only();
-  known.knows_deploys = x.knows_deploys();
-  known.room = x.has_room() ? std::optional{from_room(x.room())} : std::nullopt;
+  known.room = from_room(x.room());
   known.is_stopping = x.is_stopping();
   known.reports.assign(x.reports().begin(), x.reports().end());
   // A regenerated node has forgotten its faults, but a gateway may still be
@@ -200,8 +200,7 @@ bool service_hosts::lacks(const proto::ServicePlace& place,
 bool service_hosts::is_class_missing(const proto::ServiceSpec& spec) const {
   auto has_workers = false;
   for (auto& [node, x] : list_) {
-    auto& classes = x.card.service_classes();
-    if (x.card.worker() && (classes.empty() || has_code_for(spec, classes)))
+    if (x.card.worker() && has_code_for(spec, x.card.service_classes()))
       return false;
     has_workers = has_workers || x.card.worker();
   }
@@ -258,13 +257,11 @@ service_hosts::candidate_for(const listed_node& x,
                              const proto::ServiceSpec& spec) const {
   auto& start = x.row.start;
   auto& host = *find(start.node, start.incarnation);
-  if ((!host.knows_deploys && has_deploy_keys(spec))
-      || (!host.room && has_daemon_keys(spec))
-      || !accepts_fleet(spec, x.card.fleet())
+  if (!accepts_fleet(spec, x.card.fleet())
       || !has_code_for(spec, x.card.service_classes()))
     return std::nullopt;
   return candidate{start.node, start.incarnation, host.own_machine_only,
-                   host.knows_deploys, host.room};
+                   host.room};
 }
 
 std::vector<service_hosts::candidate>
@@ -315,11 +312,8 @@ std::string service_hosts::why_none(const proto::ServiceSpec& spec,
     if (!why && !accepts_fleet(spec, x.card.fleet()))
       return "it runs on a fleet only if it asks for it, with the label fleet="
              + x.card.fleet();
-    if (auto& classes = x.card.service_classes();
-        !why && !classes.empty() && !has_code_for(spec, classes))
+    if (!why && !has_code_for(spec, x.card.service_classes()))
       return "no available node has the service class '" + class_of(spec) + "'";
-    if (!why && !candidate_for(x, spec))
-      return "node " + node + " runs a version that does not know all its keys";
     if (why && mismatch.empty())
       mismatch = node + " does not meet " + *why;
   }

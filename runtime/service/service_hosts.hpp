@@ -146,12 +146,11 @@ public:
     uint64_t incarnation = 0;
     /// See ServicesRequest.
     bool own_machine_only = false;
-    bool knows_deploys = false;
-    std::optional<resources> room{};
+    resources room{};
   };
 
-  /// Returns the available nodes that match the labels of *spec*, and know its
-  /// keys.
+  /// Returns the available nodes that match the labels of *spec*, and have its
+  /// code.
   std::vector<candidate> candidates(const proto::ServiceSpec& spec,
                                     time_point now) const;
 
@@ -181,8 +180,7 @@ private:
     time_point asked{};
     uint64_t known = 0;
     bool own_machine_only = false;
-    bool knows_deploys = false;
-    std::optional<resources> room{};
+    resources room{};
     bool is_stopping = false;
     std::vector<proto::ServiceReport> reports;
     std::vector<proto::CodeFault> faults;

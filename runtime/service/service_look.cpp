@@ -16,9 +16,13 @@ service_look::service_look(const proto::ServiceRow& stored,
   : row(stored),
     now(time),
     places(stored.places().begin(), stored.places().end()) {
-  for (auto& x : places)
+  for (auto& x : places) {
+    if (row.spec().data_is_cache() || row.removed())
+      x.clear_has_data();
     if (!x.last_node().empty())
-      from[x.instance()] = {x.last_node(), service_origin::bond::returns};
+      from[x.instance()]
+        = {x.last_node(), service_origin::bond::returns, x.has_data()};
+  }
 }
 
 bool service_look::is_wanted(uint32_t instance) const {
@@ -68,6 +72,16 @@ uint64_t service_look::revision_to_give() const {
 bool service_look::has_good_revision(uint32_t instance) const {
   return row.deploy().has_good()
          && instance < instances_of(row.deploy().good().spec());
+}
+
+std::string service_look::data_node(uint32_t instance) const {
+  auto last = from.find(instance);
+  auto out
+    = last != from.end() && last->second.has_data ? last->second.node : "";
+  for (const auto& x : places)
+    if (x.instance() == instance && x.has_data() && !x.node().empty())
+      out = x.node();
+  return out;
 }
 
 std::string service_look::shortened(const std::string& x) {

@@ -28,6 +28,8 @@ struct service_origin {
 
   std::string node;
   bond next = bond::avoids;
+  /// See ServicePlace.
+  bool has_data = false;
 };
 
 /// The working copy of a service while `service_planner` computes its next
@@ -79,6 +81,10 @@ struct service_look {
   bool awaits_trial(uint32_t instance) const {
     return revision_to_give() != row.revision() && !has_good_revision(instance);
   }
+
+  /// Returns the only node on which an instance may start, because its data is
+  /// there; empty if it may start anywhere.
+  std::string data_node(uint32_t instance) const;
 
   /// Truncates a message to the size that may be stored in a place.
   static std::string shortened(const std::string& x);

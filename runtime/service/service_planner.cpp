@@ -15,6 +15,19 @@ namespace {
 
 using standing = service_hosts::standing;
 
+/// Stops a successor on another node once the old process turns out to have
+/// data. Many programs write that only when they stop.
+void recall_successors(service_look& x) {
+  for (auto& next : x.places)
+    if (auto* old = x.twin_of(next);
+        old && old->has_data() && old->epoch() < next.epoch()
+        && old->node() != next.node() && !next.has_data()) {
+      next.set_leaves_data(true);
+      if (is_staying(next))
+        next.set_status(proto::SERVICE_LEAVING);
+    }
+}
+
 bool is_equal(const std::vector<proto::ServicePlace>& xs,
               const proto::ServiceRow& row) {
   return std::equal(xs.begin(), xs.end(), row.places().begin(),
@@ -109,6 +122,7 @@ service_planner::next_of(const proto::ServiceRow& row, bool is_dropped,
     step.kind = kind::give_up;
     return step;
   }
+  recall_successors(x);
   clear_ended(x);
   settle_overlaps(x);
   replace(x);
@@ -133,29 +147,43 @@ service_planner::next_of(const proto::ServiceRow& row, bool is_dropped,
 
 result<std::vector<proto::ServicePlace>>
 service_planner::move(const proto::ServiceRow& row, time_point now,
-                      std::optional<uint32_t> instance) const {
-  std::vector<proto::ServicePlace> out{row.places().begin(),
-                                       row.places().end()};
+                      std::optional<uint32_t> instance, bool afresh) const {
   if (instance && *instance >= instances_of(row.spec()))
     return error{ec::not_found, "service " + row.spec().name()
                                   + " has no instance "
                                   + std::to_string(*instance)};
-  const look x{row, now};
+  look x{row, now};
   auto moved = false;
-  for (auto& place : out) {
+  for (auto& place : x.places) {
+    if (instance.value_or(place.instance()) != place.instance()
+        || (is_scaled_away(row, place) && !afresh))
+      continue;
+    auto had_data = place.has_data();
+    if (had_data && !afresh)
+      return error{ec::conflict,
+                   "service " + x.name() + ": instance "
+                     + std::to_string(place.instance()) + " has data on node "
+                     + x.data_node(place.instance()) + "; "
+                     + describe_fresh_start(row, place.instance())};
+    x.from.erase(place.instance());
+    place.clear_has_data();
     auto other
       = std::ranges::any_of(candidates(x, place.instance(), row.spec()),
                             [&](auto& y) { return y.node != place.node(); });
-    if (place.node().empty() || !other
-        || instance.value_or(place.instance()) != place.instance())
+    // If its data is lost, it may start afresh on the same node.
+    if (!(other && !place.node().empty())
+        && !(had_data && place.status() != proto::SERVICE_READY)) {
+      place.set_has_data(had_data);
       continue;
+    }
+    place.set_leaves_data(afresh && !place.node().empty());
     place.set_revision(0);
     moved = true;
   }
   if (!moved)
     return error{ec::conflict,
                  "service " + row.spec().name() + ": no other node can run it"};
-  return out;
+  return std::move(x.places);
 }
 
 // -- what nodes say -----------------------------------------------------------
@@ -164,6 +192,9 @@ void service_planner::merge_report(look& x, proto::ServicePlace& place) {
   auto* said = hosts.report(place, x.name());
   if (!said || is_over(place))
     return;
+  if (said->has_has_data() && knows_data)
+    place.set_has_data(said->has_data() && !place.leaves_data()
+                       && !x.row.spec().data_is_cache() && !x.row.removed());
   auto leaves = place.status() == proto::SERVICE_LEAVING;
   switch (said->status()) {
     case proto::SERVICE_STARTING:
@@ -260,7 +291,12 @@ service_planner::pause_of(const look& x, uint32_t instance,
 bool service_planner::has_ended(const look& x,
                                 const proto::ServicePlace& place) const {
   if (place.node().empty())
-    return !x.is_wanted(place.instance());
+    return !x.is_wanted(place.instance()) && !place.has_data();
+  // It is the only record of the data until its successor has ended.
+  if (auto* next = x.twin_of(place); place.has_data() && next
+                                     && next->leaves_data()
+                                     && next->epoch() > place.epoch())
+    return false;
   // The failure must be in the row first: that counts it, and makes its event.
   if (place.status() == proto::SERVICE_FAILED
       && !x.was(place, proto::SERVICE_FAILED))
@@ -275,7 +311,7 @@ bool service_planner::has_ended(const look& x,
            || hosts.lease_is_over(place.node(), x.now);
   if (place.status() == proto::SERVICE_FAILED)
     return !x.must_run(place.instance()) || x.twin_of(place)
-           || has_untried_node(x)
+           || place.leaves_data() || has_untried_node(x)
            || !pause_of(x, place.instance(), x.revision_to_give());
   return place.status() == proto::SERVICE_STOPPED
          || ((place.status() == proto::SERVICE_LEAVING
@@ -312,7 +348,8 @@ void service_planner::clear_ended(look& x) {
     x.places.erase(x.places.begin() + static_cast<std::ptrdiff_t>(i));
     if (place.node().empty())
       continue;
-    x.from[place.instance()] = {place.node(), bond_after(x, place)};
+    x.from[place.instance()]
+      = {place.node(), bond_after(x, place), place.has_data()};
     if (is_staying(place))
       x.notes.push_back("service " + x.name() + ": instance "
                         + std::to_string(place.instance()) + " was on node "

@@ -116,10 +116,11 @@ public:
 
   /// Returns the places of a service, marked so that they move to other nodes.
   /// @param instance Absent: all.
-  /// @returns `conflict` if no other node may have it.
+  /// @param afresh Whether instances leave their data behind.
+  /// @returns `conflict` if no other node may have it, or its data keeps it.
   result<std::vector<proto::ServicePlace>>
   move(const proto::ServiceRow& row, time_point now,
-       std::optional<uint32_t> instance = {}) const;
+       std::optional<uint32_t> instance = {}, bool afresh = false) const;
 
   // -- member variables -------------------------------------------------------
 
@@ -128,8 +129,8 @@ public:
 
   reach_book reach;
 
-  /// Whether the tables let a place move to a later start of its node.
-  bool can_adopt = false;
+  /// Whether all managers know `ServicePlace.has_data`.
+  bool knows_data = false;
 
   /// The names of the managers.
   std::set<std::string> managers;
@@ -267,6 +268,12 @@ private:
   std::vector<service_hosts::candidate>
   candidates(const look& x, uint32_t instance,
              const proto::ServiceSpec& spec) const;
+
+  /// Adds a warning to *place* if only its data keeps it on a drained node.
+  void warn_of_drain(const look& x, proto::ServicePlace& place) const;
+
+  /// Returns why an instance with the current spec has no node.
+  std::string why_waiting(const look& x, uint32_t instance) const;
 
   /// Returns whether it is the turn of *place* to be replaced.
   bool is_due(look& x, proto::ServicePlace& place) const;

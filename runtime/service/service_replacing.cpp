@@ -77,6 +77,16 @@ void service_planner::settle_overlaps(look& x) {
   }
 }
 
+void service_planner::warn_of_drain(const look& x,
+                                    proto::ServicePlace& place) const {
+  if (place.has_data() && is_staying(place) && place.warning().empty()
+      && hosts.is_held(place.node())
+      && !hosts.candidates(x.row.spec(), x.now).empty())
+    place.set_warning("it stays on the drained node " + place.node()
+                      + ", which has its data; "
+                      + describe_fresh_start(x.row, place.instance()));
+}
+
 bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
   if (place.renewal() == proto::RENEW_AT_ONCE)
     return true;
@@ -107,7 +117,7 @@ bool service_planner::is_due(look& x, proto::ServicePlace& place) const {
       if (hosts.settled(x.now))
         place.set_warning(
           look::shortened("revision " + std::to_string(x.row.revision())
-                          + " waits: " + hosts.why_none(x.row.spec(), x.now)));
+                          + " waits: " + why_waiting(x, place.instance())));
       return false;
     }
   }
@@ -133,6 +143,7 @@ void service_planner::replace(look& x) {
       = is_staying(place) && !awaits_adoption(x, place) && is_due(x, place);
     if (must_go && (!overlaps || !has_started(place)))
       mark_instance_leaving(place);
+    warn_of_drain(x, place);
     // A stopping instance whose successor has failed needs another one, since
     // it may take long to finish its requests.
     if (overlaps && (must_go || place.status() == proto::SERVICE_LEAVING))
@@ -168,7 +179,7 @@ bool service_planner::has_room(const look& x,
                                const service_hosts::candidate& on,
                                const proto::ServiceSpec& spec,
                                std::optional<uint32_t> without) const {
-  auto left = on.room.value_or(resources{});
+  auto left = on.room;
   if (auto others = booked_.find(on.node); others != booked_.end())
     for (auto& [service, size] : others->second)
       if (service != x.row.number())
@@ -184,6 +195,8 @@ std::vector<service_hosts::candidate>
 service_planner::candidates(const look& x, uint32_t instance,
                             const proto::ServiceSpec& spec) const {
   auto out = hosts.candidates(spec, x.now);
+  if (auto node = x.data_node(instance); !node.empty())
+    std::erase_if(out, [&](auto& y) { return y.node != node; });
   if (spec.has_resources())
     std::erase_if(out,
                   [&](auto& y) { return !has_room(x, y, spec, instance); });
@@ -195,14 +208,13 @@ service_planner::choose(const look& x, uint32_t instance,
                         const service_origin& from, uint64_t revision) const {
   auto& spec = spec_at(x.row, revision);
   auto found = candidates(x, instance, spec);
+  auto data_node = x.data_node(instance);
   // Waits until `settled`: suitable nodes may not have found this leader yet.
   if (found.empty() && hosts.settled(x.now))
-    if (auto former = hosts.former(from.node, spec, x.now);
+    if (auto former
+        = hosts.former(data_node.empty() ? from.node : data_node, spec, x.now);
         former && has_room(x, *former, spec, instance))
       found.push_back(std::move(*former));
-  // Older workers start every instance with the current spec.
-  if (revision != x.row.revision())
-    std::erase_if(found, [](auto& y) { return !y.knows_deploys; });
   if (crashes_at_start(x) && !hosts.are_healthy(managers))
     std::erase_if(found, [&](auto& y) { return managers.contains(y.node); });
   auto* pause = pause_of(x, instance, revision);
@@ -246,10 +258,20 @@ service_planner::choose(const look& x, uint32_t instance,
   place.set_node(to->node);
   place.set_incarnation(to->incarnation);
   place.set_revision(revision);
+  place.set_has_data(!x.data_node(instance).empty());
   auto& spec = spec_at(x.row, revision);
-  place.set_is_adoptable(can_adopt && to->room && !spec.exclusive()
+  place.set_is_adoptable(!spec.exclusive()
                          && spec.form() == proto::PROCESS_SERVICE);
   return place;
+}
+
+std::string service_planner::why_waiting(const look& x,
+                                         uint32_t instance) const {
+  auto node = x.data_node(instance);
+  return node.empty() ? hosts.why_none(x.row.spec(), x.now)
+                      : "its data is on node " + node
+                          + ", which is away or cannot run it; "
+                          + describe_fresh_start(x.row, instance);
 }
 
 void service_planner::give(look& x) {
@@ -258,8 +280,11 @@ void service_planner::give(look& x) {
   for (auto& place : x.places)
     if (place.node().empty())
       give(x, place);
-  for (uint32_t i = 0; i < instances_of(x.row.spec()); ++i) {
-    if (x.has(i))
+  // An instance that is scaled away keeps a place as the record of its data.
+  auto end = std::max(instances_of(x.row.spec()),
+                      x.from.empty() ? 0 : x.from.rbegin()->first + 1);
+  for (uint32_t i = 0; i < end; ++i) {
+    if (x.has(i) || (!x.is_wanted(i) && x.data_node(i).empty()))
       continue;
     proto::ServicePlace place;
     place.set_instance(i);
@@ -273,7 +298,8 @@ void service_planner::give(look& x) {
 void service_planner::give(look& x, proto::ServicePlace& place) {
   auto& from = x.from[place.instance()];
   place.set_last_node(from.node);
-  if (x.row.stopped() || x.awaits_trial(place.instance())) {
+  place.set_has_data(from.has_data);
+  if (!x.must_run(place.instance()) || x.awaits_trial(place.instance())) {
     place.clear_why();
     return;
   }
@@ -284,7 +310,7 @@ void service_planner::give(look& x, proto::ServicePlace& place) {
       place.set_why("it has crashed a node, so it starts on a manager only "
                     "while all managers are up");
     else if (hosts.settled(x.now))
-      place.set_why(look::shortened(hosts.why_none(x.row.spec(), x.now)));
+      place.set_why(look::shortened(why_waiting(x, place.instance())));
     return;
   }
   // Respects the backoff, since the instance would fail again at once. If it

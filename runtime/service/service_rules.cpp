@@ -3,6 +3,7 @@
 
 #include "runtime/service/service_rules.hpp"
 
+#include "runtime/request/product_route.hpp"
 #include "runtime/service/gauge_text.hpp"
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/capabilities.hpp"
@@ -12,7 +13,6 @@
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/task/product_route.hpp"
 #include "runtime/text/spelling.hpp"
 
 #include <algorithm>
@@ -152,6 +152,7 @@ result<> check_combination(const proto::ServiceSpec& x) {
     {"stop_target", x.stops_main(), true, false},
     {"restart_delay", x.has_restart_delay_ms(), true, false},
     {"regenerate", x.may_grow(), true, false},
+    {"data", x.data_is_cache(), true, false},
     {"health_command", x.health_command_size() > 0, true, false},
     {"sticky", x.sticky(), true, true},
     {"drain", x.has_drain_ms(), true, true},
@@ -245,8 +246,7 @@ result<> check_gauges(const proto::ServiceSpec& x) {
   std::set<std::string> names{"memory", "files", "threads", "latency",
                               silence_vital};
   for (auto& y : x.gauges()) {
-    if (auto checked = check_gauge(y); !checked)
-      return checked;
+    COPPICE_TRY(check_gauge(y));
     if (!names.insert(y.name()).second)
       return wrong("gauge." + y.name(),
                    "another measurement has this name; choose a different one");
@@ -267,8 +267,7 @@ result<> check_service_name(std::string_view x) {
 }
 
 result<> check_service(const proto::ServiceSpec& x) {
-  if (auto checked = check_service_name(x.name()); !checked)
-    return checked;
+  COPPICE_TRY(check_service_name(x.name()));
   if (x.ByteSizeLong() > max_spec_bytes)
     return error{ec::invalid_argument,
                  "it is larger than " + std::to_string(max_spec_bytes)
@@ -285,8 +284,7 @@ result<> check_service(const proto::ServiceSpec& x) {
   for (auto check :
        {check_form, check_spans, check_service_environment, check_combination,
         check_service_hosts, check_gauges, check_task_options})
-    if (auto checked = check(x); !checked)
-      return checked;
+    COPPICE_TRY(check(x));
   return ok();
 }
 
@@ -346,6 +344,18 @@ bool outlives_restart(const proto::ServiceRow& row,
                       const proto::ServicePlace& x) {
   return x.is_adoptable()
          && (x.is_stopping() || spec_at(row, x.revision()).without_port());
+}
+
+bool is_scaled_away(const proto::ServiceRow& row,
+                    const proto::ServicePlace& x) {
+  return x.has_data() && x.node().empty()
+         && x.instance() >= instances_of(row.spec());
+}
+
+std::string describe_fresh_start(const proto::ServiceRow& row,
+                                 uint32_t instance) {
+  return "'coppice service move --afresh " + row.spec().name() + '/'
+         + std::to_string(instance) + "' starts it anew without that data";
 }
 
 uint32_t ready_instances(const proto::ServiceRow& row) {

@@ -88,4 +88,12 @@ uint32_t proven_instances(const proto::ServiceRow& row);
 /// Returns the name of *x* as shown to users.
 const char* describe(proto::ServiceStatus x) noexcept;
 
+/// Returns whether *x* only records where the data of an instance is that the
+/// service no longer has.
+bool is_scaled_away(const proto::ServiceRow& row, const proto::ServicePlace& x);
+
+/// Returns how to start an instance that has data on another node, as a clause.
+std::string describe_fresh_start(const proto::ServiceRow& row,
+                                 uint32_t instance);
+
 } // namespace coppice

@@ -33,6 +33,7 @@ void clear_non_worker_keys(proto::ServiceSpec& x) {
   x.clear_sticky();
   x.clear_max_pending();
   x.clear_max_body();
+  x.clear_data_is_cache();
 }
 
 } // namespace
@@ -69,20 +70,6 @@ milliseconds drain_of(const proto::ServiceSpec& x) {
 milliseconds stop_timeout_of(const proto::ServiceSpec& x,
                              milliseconds term_grace) {
   return duration_or_default(x.stop_timeout_ms(), term_grace.count());
-}
-
-bool has_deploy_keys(const proto::ServiceSpec& x) {
-  return x.gauges_size() > 0 || x.has_hang_timeout_ms()
-         || x.has_min_healthy_ms() || x.overlap() || x.without_port()
-         || x.is_public() || x.hosts_size() > 0 || x.sticky()
-         || x.max_pending() > 0 || x.has_drain_ms() || x.max_body() > 0;
-}
-
-bool has_daemon_keys(const proto::ServiceSpec& x) {
-  return x.has_files() || x.has_runs_in() || x.has_resources()
-         || !x.stop_signal().empty() || x.stop_timeout_ms() != 0
-         || x.stops_main() || x.has_restart_delay_ms() || x.may_grow()
-         || x.health_command_size() > 0;
 }
 
 proto::TaskSpec task_options_of(const proto::ServiceSpec& x) {
@@ -150,14 +137,8 @@ const std::string& class_of(const proto::ServiceSpec& x) {
 bool has_code_for(
   const proto::ServiceSpec& x,
   const google::protobuf::RepeatedPtrField<std::string>& classes) {
-  if (x.form() != proto::NATIVE_SERVICE)
-    return true;
-  return classes.empty() ? !has_native_hang_timeout(x)
-                         : std::ranges::count(classes, class_of(x)) > 0;
-}
-
-bool has_native_hang_timeout(const proto::ServiceSpec& x) {
-  return x.form() == proto::NATIVE_SERVICE && x.hang_timeout_ms() > 0;
+  return x.form() != proto::NATIVE_SERVICE
+         || std::ranges::contains(classes, class_of(x));
 }
 
 std::string describe_missing_class(const proto::ServiceSpec& x) {

@@ -32,13 +32,6 @@ std::chrono::milliseconds drain_of(const proto::ServiceSpec& x);
 std::chrono::milliseconds stop_timeout_of(const proto::ServiceSpec& x,
                                           std::chrono::milliseconds term_grace);
 
-/// Returns whether *x* has a key that only managers and workers with
-/// `deploys_format` know.
-bool has_deploy_keys(const proto::ServiceSpec& x);
-
-/// Like `has_deploy_keys`, but for the keys of `fleets_format`.
-bool has_daemon_keys(const proto::ServiceSpec& x);
-
 /// Returns a task spec with the options of *x* that services share with tasks.
 proto::TaskSpec task_options_of(const proto::ServiceSpec& x);
 
@@ -63,14 +56,10 @@ proto::ServiceSpec with_known_digest(const proto::ServiceSpec& x,
 /// Returns the name of the class of a native service.
 const std::string& class_of(const proto::ServiceSpec& x);
 
-/// Returns whether a node that announces *classes* has the code for *x*. Older
-/// nodes announce none, and may have it.
+/// Returns whether a node that announces *classes* has the code for *x*.
 bool has_code_for(
   const proto::ServiceSpec& x,
   const google::protobuf::RepeatedPtrField<std::string>& classes);
-
-/// Returns whether *x* is a native service with its own `hang_timeout`.
-bool has_native_hang_timeout(const proto::ServiceSpec& x);
 
 /// Says that the class of *x* is on no node. A deploy fails with this.
 std::string describe_missing_class(const proto::ServiceSpec& x);

@@ -8,12 +8,9 @@
 
 namespace coppice {
 
-void demand_outbox::set_shards(uint32_t count, uint32_t own,
-                               bool has_old_peers) {
+void demand_outbox::set_shards(uint32_t count, uint32_t own) {
   receivers_.resize(std::max<size_t>(count, receivers_.size()));
   own_ = own;
-  if (std::exchange(has_old_peers_, has_old_peers) != has_old_peers)
-    ++version_;
 }
 
 void demand_outbox::update(proto::Demand x, ms now) {
@@ -23,9 +20,9 @@ void demand_outbox::update(proto::Demand x, ms now) {
     return std::pair{a->product(), a->task_class()}
            < std::pair{b->product(), b->task_class()};
   });
-  auto interval = has_old_peers_ ? old_repeat_interval : repeat_interval;
   // Each clearing renews the protection of its worker.
-  if (x.clearings().empty() && (is_empty() || now - changed_at_ < interval)
+  if (x.clearings().empty()
+      && (is_empty() || now - changed_at_ < repeat_interval)
       && x.SerializeAsString() == demand_.SerializeAsString())
     return;
   demand_ = std::move(x);
@@ -52,8 +49,7 @@ std::vector<proto::Demand> demand_outbox::take_due(ms now) {
     auto& x = out.emplace_back(demand_);
     x.set_to_shard(shard);
     x.set_is_first(!to.is_introduced);
-    if (!has_old_peers_)
-      x.set_valid_ms(3 * repeat_interval.count());
+    x.set_valid_ms(3 * repeat_interval.count());
   }
   return out;
 }

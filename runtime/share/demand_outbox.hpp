@@ -21,15 +21,11 @@ public:
   /// That removes the demand of a leader that nobody replaces.
   static constexpr ms repeat_interval{60'000};
 
-  /// Older managers let a demand expire after 5 s.
-  static constexpr ms old_repeat_interval{250};
-
   /// Delay after a message that was not delivered.
   static constexpr ms retry_delay{1'000};
 
   /// @param own The number of this shard.
-  /// @param has_old_peers Some managers may need `old_repeat_interval`.
-  void set_shards(uint32_t count, uint32_t own, bool has_old_peers);
+  void set_shards(uint32_t count, uint32_t own);
 
   /// Replaces the demand of this shard.
   void update(proto::Demand x, ms now);
@@ -62,7 +58,6 @@ private:
 
   std::vector<receiver> receivers_;
   uint32_t own_ = 0;
-  bool has_old_peers_ = false;
   proto::Demand demand_;
   uint64_t version_ = 1;
   ms changed_at_{0};

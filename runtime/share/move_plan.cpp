@@ -5,6 +5,8 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
+#include <set>
 #include <tuple>
 #include <utility>
 
@@ -34,32 +36,44 @@ public:
     return shares_.level_with(product, held(product), counted);
   }
 
-  /// Plans capacity for one task, on the worker where preemption costs least.
+  /// Plans capacity for one task, on the workers where preemption costs least.
   std::optional<planned_preemption> place(const unmet_demand& x) {
-    const worker_key* where = nullptr;
-    victims best;
-    for (auto& [worker, here] : sites_) {
-      auto room = free_capacity_(x, worker);
-      auto found = room ? victims_for(x, here, *room) : std::nullopt;
-      if (found && (!where || is_cheaper(*found, best))) {
-        where = &worker;
-        best = std::move(*found);
-      }
-    }
-    if (!where)
+    std::optional<choice> best;
+    for (auto& group : free_capacity_(x))
+      if (auto found = choose_workers(x, group);
+          found.workers.size() == x.nodes && meet_caps(x, found)
+          && (!best || found.stopped.size() < best->stopped.size()))
+        best = std::move(found);
+    if (!best)
       return std::nullopt;
-    planned_preemption out{x.product, x.task_class, *where, {}};
-    for (auto* y : best) {
+    planned_preemption out{x.product, x.task_class, best->workers, {}};
+    for (auto* y : best->stopped) {
       out.moves.push_back(y->key);
       remove(*y);
     }
-    sites_[*where].taken += x.size;
-    held(x.product) += x.size;
+    for (auto& worker : out.workers)
+      sites_[worker].taken += x.size;
+    held(x.product) += x.size * x.nodes;
     return out;
   }
 
 private:
   using victims = std::vector<const movable*>;
+
+  using cost = std::tuple<bool, bool, double, int, int64_t>;
+
+  /// The workers and victims for one task, before they join the plan.
+  struct choice {
+    void stop(const movable* x) {
+      stopped.push_back(x);
+      freed[x->key.task.product] += x->size;
+    }
+
+    std::vector<worker_key> workers;
+    victims stopped;
+    /// The resources of *stopped*.
+    holdings freed;
+  };
 
   /// A worker, and what the plan changes there.
   struct site {
@@ -79,15 +93,19 @@ private:
     held(x.key.task.product) = held(x.key.task.product).less(x.size);
   }
 
-  std::tuple<bool, double, int, int64_t> cost_of(const movable* x) {
-    return {x->idle_in_pool.empty(),
-            -fair_share_level_of(x->key.task.product, x->size), x->priority,
-            x->lost_work_ms};
+  /// Returns the cap that keeps *x* from starting once *freed* is free.
+  std::optional<resource> cap_for(const unmet_demand& x, holdings& freed) {
+    return exceeded_cap(shares_.limits_of(x.product),
+                        held(x.product).less(freed[x.product]),
+                        x.size * x.nodes);
   }
 
-  bool is_cheaper(const victims& x, const victims& y) {
-    return x.size() != y.size() || x.empty() ? x.size() < y.size()
-                                             : cost_of(x[0]) < cost_of(y[0]);
+  /// At a cap, the product's own attempts cost least: some must stop anyway.
+  cost cost_of(const movable* y, const unmet_demand& x, holdings& freed) {
+    auto product = y->key.task.product;
+    return {product != x.product && cap_for(x, freed).has_value(),
+            y->idle_in_pool.empty(), -fair_share_level_of(product, y->size),
+            y->priority, y->lost_work_ms};
   }
 
   /// Returns whether the attempt *y* may be preempted for *x*.
@@ -102,25 +120,25 @@ private:
     // the one that decides whether it gets the freed resources.
     auto both = x.size.at_most(y.size);
     return shares_.level_with(product, held(product).less(freed[product]), both)
-             > shares_.level_with(x.product, held(x.product) + x.size,
+             > shares_.level_with(x.product, held(x.product) + x.size * x.nodes,
                                   both + shares_.contended_in(x.size))
            || (held(x.product).slots == 0 && !x.is_preemptible);
   }
 
-  std::optional<victims> victims_for(const unmet_demand& x, const site& here,
-                                     resources room) {
-    room = (room + here.freed).less(here.taken);
-    holdings freed;
-    for (victims out;;) {
-      auto cap = exceeded_cap(shares_.limits_of(x.product),
-                              held(x.product).less(freed[x.product]), x.size);
-      if (!cap && room.covers(x.size))
-        return out;
-      auto lacking = cap.value_or(x.size.less(room).scarcest());
+  /// Returns the attempts that must stop for one rank of *x* to fit on a
+  /// worker.
+  std::optional<victims> victims_for(const unmet_demand& x,
+                                     const worker_capacity& on,
+                                     holdings freed) {
+    auto& here = sites_[on.worker];
+    auto room = (on.free + here.freed).less(here.taken);
+    victims out;
+    while (!room.covers(x.size)) {
+      auto lacking = x.size.less(room).scarcest();
       const movable* next = nullptr;
       for (auto* y : here.staying)
-        if (y->size[lacking] > 0 && (!cap || y->key.task.product == x.product)
-            && yields(*y, x, freed) && (!next || cost_of(y) < cost_of(next))
+        if (y->size[lacking] > 0 && yields(*y, x, freed)
+            && (!next || cost_of(y, x, freed) < cost_of(next, x, freed))
             && std::ranges::count(out, y) == 0)
           next = y;
       if (!next)
@@ -129,6 +147,58 @@ private:
       room += next->size;
       freed[next->key.task.product] += next->size;
     }
+    return out;
+  }
+
+  /// Returns the cheapest workers for the ranks of *x*, which may be too few.
+  choice choose_workers(const unmet_demand& x,
+                        const std::vector<worker_capacity>& group) {
+    choice out;
+    std::vector<std::tuple<size_t, cost, const worker_capacity*>> rated;
+    for (auto& on : group)
+      if (auto ys = victims_for(x, on, {}))
+        rated.emplace_back(
+          ys->size(), ys->empty() ? cost{} : cost_of(ys->front(), x, out.freed),
+          &on);
+    std::ranges::sort(rated);
+    for (auto& [count, price, on] : rated) {
+      if (out.workers.size() == x.nodes)
+        break;
+      // The victims on the other workers have lowered their products' levels.
+      if (auto ys = victims_for(x, *on, out.freed)) {
+        out.workers.push_back(on->worker);
+        for (auto* y : *ys)
+          out.stop(y);
+      }
+    }
+    return out;
+  }
+
+  /// Adds victims on any worker until *x* is within its product's caps.
+  /// @returns Whether there are enough.
+  bool meet_caps(const unmet_demand& x, choice& out) {
+    if (!cap_for(x, out.freed))
+      return true;
+    const std::set<const movable*> chosen{out.stopped.begin(),
+                                          out.stopped.end()};
+    victims own;
+    for (auto& [worker, here] : sites_)
+      for (auto* y : here.staying)
+        if (y->key.task.product == x.product && yields(*y, x, out.freed)
+            && !chosen.contains(y))
+          own.push_back(y);
+    std::ranges::sort(own, {}, [&](const movable* y) {
+      return std::pair{cost_of(y, x, out.freed), y};
+    });
+    while (auto cap = cap_for(x, out.freed)) {
+      auto next = std::ranges::find_if(
+        own, [&](const movable* y) { return y->size[*cap] > 0; });
+      if (next == own.end())
+        return false;
+      out.stop(*next);
+      own.erase(next);
+    }
+    return true;
   }
 
   const share_book& shares_;

@@ -8,7 +8,6 @@
 
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -40,24 +39,32 @@ struct unmet_demand {
   bool is_preemptible = false;
   /// The name of the Python pool whose processes these tasks are, if any.
   std::string python_pool{};
+  /// A task takes *size* on each of this many workers.
+  uint32_t nodes = 1;
 };
 
-/// The worker that a waiting task will get, and the attempts to preempt there.
+/// The workers that a waiting task will get, and the attempts to preempt.
 struct planned_preemption {
   uint32_t product = 0;
   uint32_t task_class = 0;
-  worker_key worker;
+  std::vector<worker_key> workers;
   /// The attempts to preempt, in addition to those that are already stopping.
   std::vector<attempt_key> moves;
 };
 
-/// Returns a worker's free resources for some tasks; `nullopt` if nothing may
-/// be preempted for them there.
-using capacity_finder = std::function<std::optional<resources>(
-  const unmet_demand&, const worker_key&)>;
+/// A worker that could run some tasks, and its free resources for them.
+struct worker_capacity {
+  worker_key worker;
+  resources free;
+};
+
+/// Returns the workers for some tasks, in groups that can run a task together.
+using capacity_finder = std::function<std::vector<std::vector<worker_capacity>>(
+  const unmet_demand&)>;
 
 /// Plans preemptions for a limited number of tasks, starting with the product
-/// at the lowest fair-share level (see `share_book`).
+/// at the lowest fair-share level (see `share_book`). Nothing is preempted for
+/// a task unless all its ranks will fit.
 ///
 /// An attempt is preempted for another product only if its own product's level
 /// is higher than the other's will be. So each preemption evens out the levels,

@@ -5,6 +5,7 @@
 
 #include "runtime/text/duration.hpp"
 #include "runtime/text/size_text.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -85,8 +86,7 @@ std::string describe(const proto::LimitsChange& x) {
   else if (x.reset().has_max_file_bytes())
     add("no cap on files");
   if (auto n = x.set().max_waiting(); x.set().has_max_waiting())
-    add("at most " + std::to_string(n) + " unfinished task"
-        + (n == 1 ? "" : "s"));
+    add("at most " + plural(n, "unfinished task"));
   else if (x.reset().has_max_waiting())
     add("no cap on unfinished tasks");
   if (x.set().has_history_ms())

@@ -3,9 +3,9 @@
 
 #pragma once
 
+#include "runtime/lease/worker_key.hpp"
 #include "runtime/share/holdings.hpp"
 #include "runtime/share/product_limits.hpp"
-#include "runtime/task/worker_key.hpp"
 
 #include <chrono>
 #include <compare>

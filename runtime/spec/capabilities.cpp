@@ -3,27 +3,50 @@
 
 #include "runtime/spec/capabilities.hpp"
 
+#include "runtime/fill/payload_texts.hpp"
 #include "runtime/spec/environment.hpp"
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/label_rules.hpp"
-#include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/secret_names.hpp"
+#include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/task_files.hpp"
+#include "runtime/spec/task_resources.hpp"
 
 #include <algorithm>
 #include <iterator>
 
 namespace coppice {
 
+namespace {
+
+/// Returns whether *x* uses a feature that scheduling clients do not have.
+bool needs_worker_node(const proto::TaskSpec& x) {
+  auto& exec = x.exec();
+  return !exec.script().empty() || asks_for_resources(x)
+         || (x.has_exec() && uses_files(x)) || !exec.stop_signal().empty()
+         || x.timeouts().has_stop() || x.timeouts().has_attempt()
+         || !exec.continue_on().empty() || !exec.private_env().empty()
+         || exec.nodes() > 0
+         || (!x.split().stored_items().empty() && !item_fields_in(x).empty());
+}
+
+} // namespace
+
 std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
   std::vector<std::string> out;
-  auto all = worker_capabilities();
-  // The newest capability implies all older ones.
-  auto newest
-    = std::ranges::find_if(all, [&](auto& y) { return y.is_needed_by(x); });
-  if (newest != all.end())
-    out.emplace_back(newest->label);
-  // The scheduler recognises preemptible classes by this label.
-  if (x.exec().preemptible() && newest->label != preempts_label)
+  if (x.exec().preemptible())
     out.emplace_back(preempts_label);
+  else if (needs_worker_node(x))
+    out.emplace_back(needs_node_label);
+  if (!x.split().stored_items().empty() // For 0.13.
+      && (has_values_in_script(x.exec()) || has_raw_or_default(x)))
+    out.emplace_back(quotes_items_label);
+  if (x.reuse() // For 0.13.
+      || std::ranges::any_of(x.exec().files().inputs(),
+                             [](auto& y) { return y.is_row() || y.is_each(); }))
+    out.emplace_back(selects_inputs_label);
+  if (runs_mpi(x.exec())) // For 0.13.
+    out.emplace_back(runs_mpi_label);
   if (x.exec().has_runs_in())
     std::ranges::move(labels_for(x.exec().runs_in()), std::back_inserter(out));
   std::ranges::move(labels_for(x.run_as(), x.product(), x.exec().secrets()),
@@ -44,16 +67,26 @@ std::vector<std::string> labels_for(const proto::RunAs& who,
 }
 
 std::optional<std::string> describe_missing_capability(std::string_view label) {
-  for (auto& capability : worker_capabilities())
-    if (label == capability.label)
-      return std::string{capability.if_missing};
+  if (label == quotes_items_label) // For 0.13.
+    return "no connected worker can quote the items of a list of this size for "
+           "a shell; upgrade the workers";
+  if (label == selects_inputs_label) // For 0.13.
+    return "no connected worker supports reuse, or gives a piece only its own "
+           "files; upgrade the workers";
+  if (label == merges_ranks_label) // For 0.13.
+    return "too few workers can store the files of all ranks; upgrade them";
+  if (label == runs_mpi_label) // For 0.13.
+    return "no connected worker supports --mpi; upgrade the workers";
+  if (std::ranges::contains(builtin_labels, label))
+    return "only scheduling clients ask for its kind, and its options need a "
+           "worker node";
   if (label == no_needed_manager_rule)
     return "only managers can run it, and one of the managers is not up";
   if (label == no_manager_rule)
     return "only managers can run it";
   if (label == runs_members_label)
-    return "no connected worker can run a member's work; that needs a node of "
-           "version 0.10 or later that runs as root, with worker.user";
+    return "no connected worker can run a member's work; that needs a node "
+           "that runs as root, with worker.user";
   if (label.find(',') != std::string_view::npos)
     return std::nullopt;
   if (label.starts_with(tool_label_prefix))

@@ -11,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-// What a task needs from a worker apart from the user's label rules: a row of
-// `worker_capabilities`, a tool for its environment, and its secrets.
+// What a task needs from a worker apart from the user's label rules: to be a
+// node, a tool for its environment, and its secrets.
 
 namespace coppice {
 

@@ -3,7 +3,7 @@
 
 #include "runtime/spec/class_labels.hpp"
 
-#include <boost/algorithm/string/join.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -33,7 +33,7 @@ std::vector<std::string> distinct_rules(std::vector<std::string> rules) {
 } // namespace
 
 size_t packed_size(std::vector<std::string> rules) {
-  return boost::algorithm::join(distinct_rules(std::move(rules)), ",").size();
+  return join(distinct_rules(std::move(rules)), ",").size();
 }
 
 std::vector<std::string> pack_class_labels(std::vector<std::string> rules) {
@@ -41,7 +41,7 @@ std::vector<std::string> pack_class_labels(std::vector<std::string> rules) {
     rules = distinct_rules(std::move(rules));
   if (rules.size() <= label_chunk_numbers.size())
     return rules;
-  auto text = boost::algorithm::join(rules, ",");
+  auto text = join(rules, ",");
   std::vector<std::string> out;
   for (size_t at = 0; at < text.size(); at += label_chunk_bytes)
     out.push_back(

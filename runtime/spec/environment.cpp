@@ -21,9 +21,6 @@ error bad_environment(const char* key, const std::string& why) {
 
 constexpr auto docker_hub = "registry-1.docker.io";
 
-/// The tool label of workers that support image names without a registry.
-constexpr auto short_names_tool = "docker-hub";
-
 bool drop_prefix(std::string_view& text, std::string_view prefix) {
   auto has = text.starts_with(prefix);
   text.remove_prefix(has ? prefix.size() : 0);
@@ -71,20 +68,11 @@ std::string_view host_in(std::string_view name) {
   return is_host ? first : std::string_view{};
 }
 
-bool has_short_name(const proto::Environment& x) {
-  return !x.image().empty()
-         && (x.image().starts_with("docker://") || host_in(x.image()).empty());
-}
-
 } // namespace
 
 std::string_view setup_name(const proto::Environment& x) {
   std::string_view path = x.setup().path();
   return path.substr(path.rfind('/') + 1);
-}
-
-bool needs_format_25(const proto::Environment& x) {
-  return has_short_name(x) || !x.setup().tool().empty() || tool_for(x) == "uv";
 }
 
 std::string_view tool_for(const proto::Environment& x) {
@@ -106,8 +94,6 @@ std::string_view tool_for(const proto::Environment& x) {
 
 std::vector<std::string> labels_for(const proto::Environment& x) {
   std::vector out{std::string{tool_label_prefix}.append(tool_for(x))};
-  if (has_short_name(x))
-    out.push_back(std::string{tool_label_prefix} + short_names_tool);
   if (!x.login().empty())
     out.push_back(std::string{secret_label_prefix} + x.login());
   return out;
@@ -115,11 +101,6 @@ std::vector<std::string> labels_for(const proto::Environment& x) {
 
 std::string describe_missing_tool(std::string_view label) {
   drop_prefix(label, tool_label_prefix);
-  if (label == "sh")
-    return "no connected worker supports --setup; upgrade one";
-  if (label == short_names_tool)
-    return "no connected worker has apptainer and supports image names without "
-           "a registry host; install or upgrade one";
   return "no connected worker has "
          + std::string{label == "conda"    ? "micromamba, mamba or conda"
                        : label == "python" ? "uv, or python3 with python3-venv,"

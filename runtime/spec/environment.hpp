@@ -19,9 +19,6 @@ inline constexpr std::string_view tool_label_prefix = "@tool=";
 /// Returns the last part of the path of the setup file.
 std::string_view setup_name(const proto::Environment& x);
 
-/// Returns whether *x* uses something that managers know only from format 25.
-bool needs_format_25(const proto::Environment& x);
-
 /// Returns "conda", "python", "uv", "sh" or "apptainer".
 std::string_view tool_for(const proto::Environment& x);
 

@@ -9,6 +9,17 @@
 
 namespace coppice {
 
+bool is_mpirun(std::string_view program) {
+  auto name = program.substr(program.rfind('/') + 1);
+  return name == "mpirun" || name == "mpiexec";
+}
+
+bool runs_mpi(const proto::ExecPayload& x) {
+  if (x.nodes() == 0 || x.has_mpi())
+    return x.nodes() > 0 && x.mpi();
+  return x.script().empty() && !x.argv().empty() && is_mpirun(x.argv(0));
+}
+
 result<> check_gang(const proto::TaskSpec& spec) {
   auto& exec = spec.exec();
   auto refuse
@@ -29,6 +40,8 @@ result<> check_gang(const proto::TaskSpec& spec) {
     return refuse("cannot be combined with preemptible");
   if (exec.resources().ram_max_bytes() > 0)
     return refuse("cannot be combined with ram_max");
+  if (runs_mpi(exec) && exec.has_runs_in() && !exec.runs_in().has_setup())
+    return refuse("cannot be combined with MPI in an image; use setup");
   return ok();
 }
 

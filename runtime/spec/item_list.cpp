@@ -8,14 +8,14 @@
 #include "runtime/json/json_syntax.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/spelling.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/strings.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <google/protobuf/struct.pb.h>
 #include <google/protobuf/util/json_util.h>
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 #include <utility>
 
@@ -23,31 +23,10 @@ namespace coppice {
 
 namespace {
 
-constexpr std::string_view list_byte_order_mark = "\xEF\xBB\xBF";
-
 constexpr std::string_view item_line_ends = "\r\n";
 
 error bad_list(std::string what) {
   return {ec::invalid_argument, std::move(what)};
-}
-
-/// Returns whether a list is UTF-16. Without a byte order mark, "a\0b\0" could
-/// also be two NUL-terminated items, so a UTF-16 line end is required.
-bool is_utf16_list(std::string_view x) {
-  if (x.starts_with("\xFF\xFE") || x.starts_with("\xFE\xFF"))
-    return true;
-  if (x.empty() || x.size() % 2 != 0 || (x[0] == '\0') == (x[1] == '\0'))
-    return false;
-  size_t low = x[0] == '\0' ? 1 : 0;
-  for (size_t i = 0; i < x.size(); i += 2)
-    if (x[i + 1 - low] == '\0' && (x[i + low] == '\n' || x[i + low] == '\r'))
-      return true;
-  return false;
-}
-
-std::string_view without_list_bom(std::string_view x) {
-  return x.substr(
-    x.starts_with(list_byte_order_mark) ? list_byte_order_mark.size() : 0);
 }
 
 result<> split_text_into_items(std::string_view text,
@@ -75,8 +54,7 @@ bool is_json_list(std::string_view x) {
 }
 
 result<> read_json_items(std::string_view x, proto::Split& out) {
-  if (auto okay = check_json_depth(x); !okay)
-    return okay;
+  COPPICE_TRY(check_json_depth(x));
   if (!is_json_list(x))
     return bad_list(in_quotes(x) + " is not a JSON list");
   for (auto& member : json_members(x)) {
@@ -90,7 +68,7 @@ result<> read_json_items(std::string_view x, proto::Split& out) {
 }
 
 result<> parse_split_text(std::string_view text, proto::Split& out) {
-  auto x = trim_json(without_list_bom(text));
+  auto x = trim_json(text);
   if (x.starts_with('['))
     return read_json_items(x, out);
   if (x.find_first_not_of("0123456789") != x.npos) {
@@ -99,9 +77,8 @@ result<> parse_split_text(std::string_view text, proto::Split& out) {
     return read_items(text[last] == '\n' ? text.substr(0, last + 1) : text,
                       out);
   }
-  uint32_t count = 0;
-  auto read = std::from_chars(x.data(), x.data() + x.size(), count);
-  if (read.ec == std::errc::result_out_of_range || count > max_pieces)
+  auto count = x.empty() ? 0 : parse_number<uint32_t>(x).value_or(UINT32_MAX);
+  if (count > max_pieces)
     return bad_list("at most 10000000 pieces are allowed");
   out.set_count(count);
   return ok();
@@ -109,12 +86,13 @@ result<> parse_split_text(std::string_view text, proto::Split& out) {
 
 } // namespace
 
-result<> read_items(std::string_view bytes, proto::Split& out) {
-  auto decoded = is_utf16_list(bytes) ? decode_text(bytes)
-                                      : std::string{without_list_bom(bytes)};
-  std::string_view text = decoded;
+result<> read_items(std::string_view text, proto::Split& out) {
   if (text.find('\0') == text.npos)
     return split_text_into_items(text, item_line_ends, out);
+  using namespace std::string_view_literals;
+  if (text.contains("\0\n\0"sv) || text.contains("\0\r\0"sv))
+    return bad_list("the list has a line end between NUL bytes, as in UTF-16 "
+                    "without a byte order mark; save it as UTF-8");
   // Programs such as echo add a line end.
   text = text.substr(0, text.find_last_not_of(item_line_ends) + 1);
   if (text.find_first_of(item_line_ends, text.rfind('\0')) != text.npos)
@@ -125,7 +103,7 @@ result<> read_items(std::string_view bytes, proto::Split& out) {
 
 result<proto::Split> parse_split(std::string_view text) {
   proto::Split out;
-  if (auto okay = parse_split_text(text, out); !okay)
+  if (auto okay = parse_split_text(without_byte_order_mark(text), out); !okay)
     return bad_list("split: " + okay.error().message);
   return out;
 }

@@ -12,10 +12,9 @@ namespace coppice {
 
 /// Adds the items of a list, which may be empty, to *out*. Items end with NUL
 /// bytes if the list has any, otherwise with line ends of any kind. Empty items
-/// are left out. The list is UTF-8 or UTF-16, with or without a byte order
-/// mark.
+/// are left out. The list is UTF-8.
 /// @returns `invalid_argument`
-result<> read_items(std::string_view bytes, proto::Split& out);
+result<> read_items(std::string_view text, proto::Split& out);
 
 /// Parses the `split` value of a flow's job: a number of pieces, a JSON list,
 /// or a list for `read_items`.

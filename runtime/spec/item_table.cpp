@@ -7,30 +7,24 @@
 #include "runtime/fill/payload_texts.hpp"
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/json/encoding.hpp"
-#include "runtime/spec/csv_reader.hpp"
+#include "runtime/json/json_members.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/spec/table_header.hpp"
+#include "runtime/text/size_text.hpp"
 #include "runtime/text/spelling.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
-#include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/replace.hpp>
 
 #include <algorithm>
 #include <optional>
 #include <set>
-#include <tuple>
+#include <utility>
 
 namespace coppice {
 
 namespace {
-
-constexpr size_t max_title_rows = 100;
-constexpr size_t max_table_columns = 1'000;
-
-error bad_table_line(uint32_t line, const std::string& what) {
-  return {ec::invalid_argument, "line " + std::to_string(line) + ' ' + what};
-}
 
 std::string json_string_of(std::string_view x) {
   return '"' + encode_for(destination::json_string, x).value_or("") + '"';
@@ -50,74 +44,6 @@ result<> check_table_text(std::string_view text) {
                         "is not UTF-8 text; save the file as \"CSV UTF-8\"");
 }
 
-/// One way to read a file: a separator, and the header that it leads to.
-struct table_reading {
-  /// Greater is more likely.
-  auto rank() const {
-    return std::tuple{has_wanted, has_cells_below, header.cells.size() > 1,
-                      -int64_t{header.line}};
-  }
-
-  /// Continues after the header.
-  csv_reader rows;
-  csv_row header{};
-  /// The first row above the header that is too wide for a title.
-  uint32_t wide_line = 0;
-  /// The first row, if that could also be the header of a single column.
-  uint32_t unclear_line = 0;
-  bool has_wanted = false;
-  /// Whether the separator also splits the row below the header.
-  bool has_cells_below = false;
-};
-
-bool has_columns(const csv_row& x, const std::vector<std::string>& wanted) {
-  std::set<std::string> keys;
-  for (auto& cell : x.cells)
-    keys.insert(column_key(cell));
-  return !wanted.empty() && std::ranges::all_of(wanted, [&](auto& name) {
-    return keys.contains(column_key(name));
-  });
-}
-
-/// Returns no header if the text has no rows.
-table_reading find_header(const csv_reader& start,
-                          const std::vector<std::string>& wanted) {
-  table_reading out{start};
-  std::vector<std::pair<uint32_t, size_t>> above;
-  for (auto reader = start; !out.has_wanted && above.size() < max_title_rows;) {
-    auto row = reader.next();
-    if (!row)
-      break;
-    above.emplace_back(row->line, row->width());
-    out.has_wanted = has_columns(*row, wanted);
-    if (out.has_wanted || out.header.line == 0
-        || (out.header.width() < 2 && row->width() > 1)) {
-      out.rows = reader;
-      out.header = std::move(*row);
-    }
-  }
-  for (auto [line, width] : above)
-    if (line < out.header.line && out.wide_line == 0
-        && width >= std::max<size_t>(out.header.width(), 2))
-      out.wide_line = line;
-  if (auto first = csv_reader{start}.next();
-      first && !out.has_wanted && first->cells.size() == 1
-      && first->cells[0].find(' ') == std::string::npos
-      && out.header.line > first->line
-      && std::ranges::count(above, out.header.line - 1,
-                            &std::pair<uint32_t, size_t>::first)
-           > 0)
-    out.unclear_line = first->line;
-  auto below = csv_reader{out.rows}.next();
-  out.has_cells_below
-    = below && below->cells.size() > 1 && out.header.cells.size() > 1;
-  return out;
-}
-
-bool is_number_or_empty(const std::string& cell) {
-  return cell.find_first_not_of("0123456789.,+- ") == cell.npos;
-}
-
 /// Returns whether a row has only a word such as "Total", and numbers.
 bool is_row_of_totals(const csv_row& x) {
   static const std::set<std::string> words{"total", "totals", "grand_total",
@@ -126,28 +52,16 @@ bool is_row_of_totals(const csv_row& x) {
          && std::all_of(x.cells.begin() + 1, x.cells.end(), is_number_or_empty);
 }
 
-result<> check_header(const table_reading& x) {
-  auto& header = x.header;
-  if (header.has_bad_quote)
-    return bad_table_line(header.line, "has a quote that is not closed");
-  if (header.width() > max_table_columns)
-    return bad_table_line(header.line, "has more than 1000 columns");
-  if (x.wide_line != 0)
-    return bad_table_line(x.wide_line, "is as wide as the header on line "
-                                         + std::to_string(header.line)
-                                         + "; remove what is above the header");
-  if (x.unclear_line != 0)
-    return bad_table_line(
-      x.unclear_line, "may be a title, or the header of a single column; "
-                      "name a column in a placeholder, or put an empty line "
-                      "below the title");
-  if (!x.has_wanted && std::ranges::all_of(header.cells, is_number_or_empty))
-    return bad_table_line(header.line, "has numbers, but the first row must "
-                                       "name the columns");
-  if (header.width() == 1 && header.cells[0].find('|') != std::string::npos)
-    return bad_table_line(header.line, "has '|'; separate the cells with "
-                                       "commas, semicolons or tabs");
-  return ok();
+/// Returns whether each cell is a word such as "string".
+bool is_row_of_types(const csv_row& x) {
+  static const std::set<std::string> words{
+    "bool", "boolean", "categorical", "char",   "character", "chr",
+    "date", "dbl",     "double",      "factor", "file",      "float",
+    "int",  "integer", "logical",     "number", "numeric",   "path",
+    "str",  "string",  "text"};
+  return x.width() > 1 && std::ranges::all_of(x.cells, [](auto& cell) {
+           return cell.empty() || words.contains(column_key(cell));
+         });
 }
 
 /// Returns an empty name for a column that must have no data.
@@ -166,16 +80,24 @@ result<std::vector<std::string>> name_columns(const csv_row& header) {
   return out;
 }
 
+std::string without_separators(std::string x) {
+  std::erase_if(x, [](char c) { return c == '_' || c == '-' || c == '.'; });
+  return x;
+}
+
 result<> check_wanted_columns(const proto::Table& x,
                               const std::vector<std::string>& wanted) {
   const std::vector<std::string> all{x.columns().begin(), x.columns().end()};
   for (auto& name : wanted)
     if (auto key = column_key(name); std::ranges::count(all, key) == 0) {
-      auto meant = nearest(key, all);
+      // A name with other separators is meant, not one with another number.
+      auto same
+        = std::ranges::find(all, without_separators(key), without_separators);
+      auto meant = same == all.end() ? nearest(key, all) : *same;
       return bad_table_line(
         x.header_line(),
         "has no column " + in_quotes(name)
-          + (meant.empty() ? "; it has " + in_quotes(boost::join(all, ", "))
+          + (meant.empty() ? "; it has " + in_quotes(join(all, ", "))
                            : "; did you mean " + in_quotes(meant) + "?"));
     }
   return ok();
@@ -186,17 +108,25 @@ result<std::string> row_as_json(const csv_row& x, const csv_row& header,
   if (x.has_bad_quote)
     return bad_table_line(x.line, "has a quote that is not closed, or text "
                                   "after a closing quote");
-  if (x.cells.size() < names.size() || x.width() > names.size())
-    return bad_table_line(x.line, "has " + std::to_string(x.cells.size())
-                                    + (x.cells.size() == 1 ? " cell" : " cells")
+  if (!fits_columns(x, names.size()))
+    return bad_table_line(x.line, "has "
+                                    + (x.cells.size() > max_csv_columns
+                                         ? "more than 1000 cells"
+                                         : plural(x.cells.size(), "cell"))
                                     + ", but the header on line "
                                     + std::to_string(header.line) + " has "
                                     + std::to_string(names.size()));
   if (x.cells == header.cells && names.size() > 1)
     return bad_table_line(x.line, "repeats the header");
+  auto too_long = [&] {
+    return bad_table_line(x.line, "is longer than 16 KiB with the names of its "
+                                  "columns; put large data into a file");
+  };
   std::string out;
   for (size_t i = 0; i < names.size(); ++i)
-    if (!names[i].empty())
+    if (out.size() + names[i].size() + x.cells[i].size() >= max_item_bytes)
+      return too_long();
+    else if (!names[i].empty())
       out += (out.empty() ? "{" : ",") + json_string_of(names[i]) + ':'
              + json_string_of(x.cells[i]);
     else if (!x.cells[i].empty())
@@ -205,62 +135,106 @@ result<std::string> row_as_json(const csv_row& x, const csv_row& header,
                                       + ", which has no name on line "
                                       + std::to_string(header.line));
   if (out.size() >= max_item_bytes)
-    return bad_table_line(x.line, "is longer than 16 KiB with the names of its "
-                                  "columns; put large data into a file");
+    return too_long();
   return out + '}';
 }
 
-result<proto::Table> read_rows(table_reading x,
-                               const std::vector<std::string>& wanted) {
-  auto okay = check_header(x);
-  auto names = okay ? name_columns(x.header) : okay.error();
-  if (!names)
-    return names.error();
-  proto::Table out;
-  out.set_header_line(x.header.line);
-  for (auto& name : names.value())
-    if (!name.empty())
-      out.add_columns(name);
-  if (okay = check_wanted_columns(out, wanted); !okay)
-    return okay.error();
-  csv_row last;
-  std::vector<uint32_t> without_first_cell;
-  auto first = csv_reader{x.rows}.next().value_or(csv_row{}).line;
-  while (auto row = x.rows.next()) {
-    auto json = row_as_json(*row, x.header, names.value());
-    if (!json)
-      return json.error();
-    if (out.rows_size() == static_cast<int>(max_pieces))
-      return bad_table_line(row->line, "is beyond the limit of 10000000 rows");
-    out.add_rows(std::move(json.value()));
-    if (row->cells[0].empty())
-      without_first_cell.push_back(row->line);
-    last = std::move(*row);
-  }
-  if (out.rows_size() > 2 && without_first_cell == std::vector{first})
-    return bad_table_line(first,
-                          "looks like a row of units, because only it has "
-                          "no first cell; remove it, or move it down");
-  if (is_row_of_totals(last))
+/// Checks that no samples are lost if the table ends at *section*.
+result<> check_end_of_data(table_reading& x, const csv_row& section) {
+  if (!x.is_in_section)
     return bad_table_line(
-      last.line, "looks like a row of totals; remove it, or move it up");
-  if (out.rows().empty())
-    return bad_table_line(x.header.line, "is a header without rows below it");
-  return out;
+      section.line, "may begin another section; remove that, begin the "
+                    "table with a line [Data], or put the cell in quotes");
+  while (auto row = x.rows.next_plain())
+    if (row->cells == x.header.cells && row->width() > 1)
+      return bad_table_line(row->line, "repeats the header");
+  return ok();
 }
 
-/// Returns the readings that are most likely.
-std::vector<table_reading>
-likely_readings(std::string_view text, const std::vector<std::string>& wanted) {
-  // Excel obeys a first line such as "sep=;".
-  auto is_declared
-    = text.starts_with("sep=") && text.find_first_of("\r\n") == 5;
-  std::vector<table_reading> out;
-  for (auto separator : is_declared ? text.substr(4, 1) : ",;\t")
-    out.push_back(
-      find_header({text.substr(is_declared ? 5 : 0), separator}, wanted));
-  auto best = std::ranges::max_element(out, {}, &table_reading::rank)->rank();
-  std::erase_if(out, [&](auto& x) { return x.rank() != best; });
+/// Returns the next row that is no note; `nullopt` at the end of the data.
+result<std::optional<csv_row>> next_data_row(table_reading& x,
+                                             const table_options& how) {
+  while (auto row = x.rows.next()) {
+    // Some programs quote every cell, so quotes mean data only in other files.
+    if (begins_section(*row) && (x.is_in_section || row->first == '[')) {
+      COPPICE_TRY(check_end_of_data(x, *row));
+      break;
+    }
+    if (std::ranges::any_of(row->cells,
+                            [](auto& y) { return y.starts_with("#q2:"); }))
+      continue; // The types of a QIIME 2 sheet.
+    if (!row->is_comment)
+      return row;
+    if (!how.comments.has_value()
+        && (row->has_bad_quote || fits_columns(*row, x.header.width())))
+      return unclear_comment(row->line);
+  }
+  return std::optional<csv_row>{};
+}
+
+/// Finds a first or last row that is probably no data.
+class odd_rows {
+public:
+  void add(csv_row x) {
+    without_first_cell_ += x.cells[0].empty() ? 1 : 0;
+    of_types_ += is_row_of_types(x) ? 1 : 0;
+    if (++rows_ == 1)
+      first_ = x;
+    last_ = std::move(x);
+  }
+
+  result<> check() const {
+    if (rows_ > 2 && without_first_cell_ == 1 && first_.cells[0].empty())
+      return bad_table_line(first_.line,
+                            "looks like a row of units, because only it has "
+                            "no first cell; remove it, or move it down");
+    if (rows_ > 1 && of_types_ == 1 && is_row_of_types(first_))
+      return bad_table_line(
+        first_.line, "looks like a row of types; remove it, or move it down");
+    if (is_row_of_totals(last_))
+      return bad_table_line(
+        last_.line, "looks like a row of totals; remove it, or move it up");
+    return ok();
+  }
+
+private:
+  csv_row first_;
+  csv_row last_;
+  int rows_ = 0;
+  int without_first_cell_ = 0;
+  int of_types_ = 0;
+};
+
+result<proto::Table> read_rows(table_reading x, const table_options& how) {
+  COPPICE_TRY(check_header(x));
+  auto names = COPPICE_TRY(name_columns(x.header));
+  proto::Table out;
+  out.set_header_line(x.header.line);
+  for (auto& name : names)
+    if (!name.empty())
+      out.add_columns(name);
+  COPPICE_TRY(check_wanted_columns(out, how.wanted));
+  odd_rows odd;
+  for (size_t bytes = 0;;) {
+    auto row = COPPICE_TRY(next_data_row(x, how));
+    if (!row)
+      break;
+    auto json = COPPICE_TRY(row_as_json(*row, x.header, names));
+    if (out.rows_size() == static_cast<int>(max_pieces))
+      return bad_table_line(row->line, "is beyond the limit of 10000000 rows");
+    bytes += json.size();
+    if (bytes > how.max_bytes)
+      return bad_table_line(row->line, "is beyond the limit of "
+                                         + render_bytes(how.max_bytes)
+                                         + " for all rows, each with the names "
+                                           "of its columns");
+    out.add_rows(std::move(json));
+    out.add_lines(row->line);
+    odd.add(std::move(*row));
+  }
+  COPPICE_TRY(odd.check());
+  if (out.rows().empty())
+    return bad_table_line(x.header.line, "is a header without rows below it");
   return out;
 }
 
@@ -272,7 +246,7 @@ result<> check_column_spelling(proto::TaskSpec x) {
     auto parts = cut_at_placeholders(plain);
     for (size_t i = 1; i < parts.size(); ++i) {
       auto inside = parts[i].source.substr(0, parts[i].source.find("}}"));
-      auto name = without_blanks(inside);
+      auto name = trim(inside, space_or_tab);
       if (parts[i - 1].source == "{{" && name.starts_with(item_field_prefix))
         out = error{ec::invalid_argument,
                     "has no column for "
@@ -285,16 +259,14 @@ result<> check_column_spelling(proto::TaskSpec x) {
 
 } // namespace
 
-result<proto::Table> read_table(std::string_view bytes,
-                                const std::vector<std::string>& wanted) {
-  auto text = decode_text(bytes);
-  if (auto okay = check_table_text(text); !okay)
-    return okay.error();
+result<proto::Table> read_table(std::string_view text,
+                                const table_options& how) {
+  COPPICE_TRY(check_table_text(text));
   std::optional<result<proto::Table>> out;
-  for (auto& reading : likely_readings(text, wanted)) {
+  for (auto& reading : likely_readings(text, how.wanted, how.comments)) {
     if (reading.header.line == 0)
       return error{ec::invalid_argument, "is empty"};
-    auto table = read_rows(reading, wanted);
+    auto table = read_rows(reading, how);
     if (out && *out && table
         && !std::ranges::equal(out->value().rows(), table.value().rows()))
       return bad_table_line(reading.header.line,
@@ -303,17 +275,35 @@ result<proto::Table> read_table(std::string_view bytes,
     if (!out || (!*out && table))
       out = std::move(table);
   }
-  return out.value_or(error{ec::invalid_argument, "is empty"});
+  return std::move(out).value_or(error{ec::invalid_argument, "is empty"});
 }
 
-result<proto::Table> read_table_for(const proto::TaskSpec& x,
-                                    std::string_view bytes) {
-  if (auto okay = check_column_spelling(x); !okay)
-    return okay.error();
-  std::vector<std::string> wanted;
-  for (auto& name : item_fields_in(x))
-    wanted.push_back(name.substr(item_field_prefix.size()));
-  return read_table(bytes, wanted);
+result<> add_wanted_columns(const proto::TaskSpec& x, table_options& out) {
+  COPPICE_TRY(check_column_spelling(x));
+  auto names = item_fields_in(x);
+  auto add = [&](const std::string& text) {
+    for (auto& part : cut_at_placeholders(text))
+      if (part.is_name && part.text.starts_with(item_field_prefix))
+        names.emplace(part.text);
+  };
+  add(x.split().piece_name());
+  for (auto& input : x.exec().files().inputs())
+    if (input.is_row())
+      add(input.path());
+  for (auto& name : names)
+    out.wanted.push_back(name.substr(item_field_prefix.size()));
+  return ok();
+}
+
+std::string with_cell(std::string_view row, std::string_view column,
+                      std::string_view text) {
+  return '{'
+         + join(json_members(row), ",",
+                [&](auto& x) {
+                  return json_string_of(x.name) + ':'
+                         + (x.name == column ? json_string_of(text) : x.json);
+                })
+         + '}';
 }
 
 std::string as_split_text(const proto::Table& x) {
@@ -328,7 +318,7 @@ std::string describe_table(const proto::Table& x) {
   return std::to_string(x.rows_size()) + (x.rows_size() == 1 ? " row" : " rows")
          + " below line " + std::to_string(x.header_line()) + ", with "
          + (x.columns_size() == 1 ? "the column " : "the columns ")
-         + boost::join(x.columns(), ", ");
+         + join(x.columns(), ", ");
 }
 
 } // namespace coppice

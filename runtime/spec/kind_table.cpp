@@ -73,7 +73,8 @@ kind_table built_in_kinds() {
 }
 
 const proto::KindInfo& kind_of_runs() {
-  static const auto kind = make_kind("flow", 1, hours{7 * 24}, milliseconds{0});
+  static const auto kind
+    = make_kind("flow", 1, milliseconds{0}, milliseconds{0});
   return kind;
 }
 

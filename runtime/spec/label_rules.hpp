@@ -37,44 +37,35 @@ result<label_rule> parse_label_rule(std::string_view text);
 /// labels below. Users can write no such label.
 result<label_rule> parse_class_rule(std::string_view text);
 
-/// Label of the workers that can run scripts.
-inline constexpr std::string_view runs_scripts_label = "@runs=scripts";
+/// Required by the tasks that only a node can run, which keeps them from
+/// scheduling clients.
+inline constexpr std::string_view needs_node_label = "@runs=scripts";
 
-/// Label of the workers that support `TaskResources`. Implies the label above.
-inline constexpr std::string_view books_resources_label = "@books=resources";
-
-/// Label of the workers that fetch and store files. Implies the labels above.
-inline constexpr std::string_view moves_files_label = "@moves=files";
-
-/// Label of the workers that support the options in `has_resume_options`.
-/// Implies the labels above.
-inline constexpr std::string_view resumes_label = "@resumes=files";
-
-/// Label of the workers that can preempt commands. Implies the labels above.
+/// Replaces that label for preemptible commands. The scheduler recognises their
+/// classes by it.
 inline constexpr std::string_view preempts_label = "@preempts=commands";
 
-/// Label of the workers that support read-only inputs, and all of the above.
-inline constexpr std::string_view shares_inputs_label = "@shares=inputs";
-
-/// Label of the workers that support `--continue-on`, and all of the above.
-inline constexpr std::string_view continues_label = "@continues=commands";
-
-/// Label of the workers that support `--private-env`, and all of the above.
-inline constexpr std::string_view private_env_label = "@hides=variables";
-
-/// Label of the workers that support `--attempt-timeout`, and all of the above.
-inline constexpr std::string_view attempt_timeout_label = "@times=attempts";
-
-/// Label of the workers that support `--nodes`, and all of the above.
-inline constexpr std::string_view runs_ranks_label = "@runs=ranks";
-
-/// Label of the workers that fill in `{{item.NAME}}` from a stored list, and
-/// support all of the above.
-inline constexpr std::string_view fills_fields_label = "@fills=fields";
-
-/// Label of the workers that quote a stored item in the script of a shell, and
-/// support all of the above.
+/// Label of the workers that quote a stored item in the script of a shell.
 inline constexpr std::string_view quotes_items_label = "@quotes=items";
+
+/// Label of the workers that know `reuse`, and the inputs of single pieces.
+inline constexpr std::string_view selects_inputs_label = "@selects=inputs";
+
+/// Label of the workers that know `mpi`.
+inline constexpr std::string_view runs_mpi_label = "@runs=mpi";
+
+/// Label of the workers that know `RankInfo.shares_files`.
+inline constexpr std::string_view merges_ranks_label = "@merges=ranks";
+
+/// The labels that every worker node announces. Stored classes of tasks require
+/// them, so none may be removed or changed.
+inline constexpr std::string_view builtin_labels[] = {
+  needs_node_label,     preempts_label,     quotes_items_label,
+  "@books=resources",   "@moves=files",     "@resumes=files",
+  "@shares=inputs",     "@hides=variables", "@continues=commands",
+  "@times=attempts",    "@runs=ranks",      "@fills=fields",
+  selects_inputs_label, runs_mpi_label,     merges_ranks_label,
+};
 
 /// Label of the workers that other machines cannot reach. A gang runs only on
 /// these, or only on others.

@@ -7,12 +7,15 @@
 #include "runtime/error.hpp"
 
 #include <array>
+#include <chrono>
 #include <cstdint>
 #include <span>
+#include <string>
 #include <string_view>
+#include <variant>
 
-// The tables that describe the options of a task. Their values are parsed in
-// config/node/task_options.cpp.
+// The tables that describe the options of a task. The command line, definition
+// files, the Python package and the reference are derived from them.
 
 namespace coppice {
 
@@ -44,6 +47,63 @@ enum class value_form : uint8_t {
   content,
 };
 
+/// How one value of an option is written. config/node/task_options.cpp parses
+/// each kind and exports its name, and sdk/python/coppice/_options.py converts
+/// it.
+enum class value_kind : uint8_t {
+  text,
+  bytes,
+  path,
+  /// The path of a `FileInput`.
+  file,
+  readonly_file,
+  flag,
+  count,
+  priority,
+  factor,
+  duration,
+  size,
+  /// A size, or `none`.
+  ram,
+  signal,
+  stop_signal,
+  retry_rule,
+  image,
+  /// `KEY=VALUE`.
+  variable,
+  node_name,
+  // The rest are separated by commas.
+  node_names,
+  error_codes,
+  exit_codes,
+};
+
+/// How many values an option takes.
+enum class option_shape : uint8_t {
+  single,
+  /// A list in a file; repeated on the command line.
+  list,
+  /// A table in a file; repeated as NAME=VALUE on the command line.
+  table,
+  /// True or false in a file; without a value on the command line.
+  flag,
+};
+
+/// What users may write for an option.
+struct option_value {
+  value_kind kind = value_kind::text;
+  /// Stands for the value in the help: `TIME`.
+  const char* placeholder = "";
+  option_shape shape = option_shape::single;
+  /// The range of a count, or of a duration in milliseconds.
+  uint64_t min = 0;
+  uint64_t max = 0;
+};
+
+/// A parsed value. Flags and enums are integers.
+using field_value
+  = std::variant<std::string, int64_t, double, std::chrono::milliseconds>;
+
 /// A field of a spec, and the option that sets it.
 struct option_field {
   /// The option's key in definition files; empty if no key sets this field. An
@@ -52,6 +112,8 @@ struct option_field {
   /// Path in the spec: `exec.files.outputs`. Errors about the field begin with
   /// it.
   std::string_view path;
+  /// Sets the field, or appends to it if it is a list.
+  void (*set)(proto::TaskSpec&, const field_value&) = nullptr;
   /// Whether a different value can change the task's result. If not, a job
   /// keeps its checkpoint when its run is retried with a different value.
   bool changes_result = true;
@@ -63,6 +125,10 @@ struct option_field {
   /// Called by `check_spec`, whether or not the field is set. Null if any value
   /// is valid, or if it is checked with the message that contains it.
   result<> (*check)(const proto::TaskSpec&) = nullptr;
+  option_value value{};
+  /// Null unless the row declares a task option, which `coppice run` and
+  /// definition files then accept.
+  const char* help = nullptr;
 };
 
 std::span<const option_field> option_fields();
@@ -70,20 +136,5 @@ std::span<const option_field> option_fields();
 /// Returns the fields that a change can set. They include the name and the
 /// start time, which have no key in definition files.
 std::span<const option_field> changeable_fields();
-
-/// A feature of workers that older versions do not have.
-struct worker_capability {
-  /// Workers announce it as this label, and classes of tasks require it. It is
-  /// stored and sent, so it never changes.
-  std::string_view label;
-  bool (*is_needed_by)(const proto::TaskSpec&);
-  /// The message that explains why a task waits if no worker has the
-  /// capability.
-  std::string_view if_missing;
-};
-
-/// Returns the capabilities of this version's workers, newest first. A worker
-/// that has one has all older ones.
-std::span<const worker_capability> worker_capabilities();
 
 } // namespace coppice

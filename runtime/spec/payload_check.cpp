@@ -64,11 +64,8 @@ result<> check_environment(const proto::ExecPayload& x) {
     if (name.empty() || name.find('=') != std::string::npos)
       return bad_field("exec.env", "has a name that is empty or contains '='; "
                                    "give NAME and value separately");
-    if (auto checked = check_system_text("exec.env name", name); !checked)
-      return checked;
-    if (auto checked = check_system_text("exec.env['" + name + "']", value);
-        !checked)
-      return checked;
+    COPPICE_TRY(check_system_text("exec.env name", name));
+    COPPICE_TRY(check_system_text("exec.env['" + name + "']", value));
   }
   return ok();
 }
@@ -93,8 +90,7 @@ result<> check_memory(const proto::ExecLimits& x) {
 }
 
 result<> check_exec(const proto::ExecPayload& x) {
-  if (auto checked = check_system_text("exec.script", x.script()); !checked)
-    return checked;
+  COPPICE_TRY(check_system_text("exec.script", x.script()));
   if (x.script().empty() && x.argv_size() == 0)
     return bad_field("exec.argv", "is empty; name the program to run and its "
                                   "arguments");
@@ -102,27 +98,20 @@ result<> check_exec(const proto::ExecPayload& x) {
     return bad_field("exec.argv[0]", "is empty; name the program to run");
   for (auto i = 0; i < x.argv_size(); ++i) {
     auto field = "exec.argv[" + std::to_string(i) + "]";
-    if (auto checked = check_system_text(field, x.argv(i)); !checked)
-      return checked;
+    COPPICE_TRY(check_system_text(field, x.argv(i)));
   }
-  if (auto checked = check_system_text("exec.folder", x.folder()); !checked)
-    return checked;
-  if (auto checked = check_memory(x.limits()); !checked)
-    return checked;
-  if (auto checked = check_resources(x); !checked)
-    return checked;
-  if (auto checked = check_files(x); !checked)
-    return checked;
+  COPPICE_TRY(check_system_text("exec.folder", x.folder()));
+  COPPICE_TRY(check_memory(x.limits()));
+  COPPICE_TRY(check_resources(x));
+  COPPICE_TRY(check_files(x));
   if (auto checked = check_secrets(x.secrets(), x.env()); !checked)
     return bad_field("exec.secrets", checked.error().message);
   return check_environment(x);
 }
 
 result<> check_checksum(const proto::ChecksumPayload& x) {
-  if (auto checked = check_absolute("checksum.folder", x.folder()); !checked)
-    return checked;
-  if (auto checked = check_absolute("checksum.output", x.output()); !checked)
-    return checked;
+  COPPICE_TRY(check_absolute("checksum.folder", x.folder()));
+  COPPICE_TRY(check_absolute("checksum.output", x.output()));
   if (x.output().back() == '/')
     return bad_field("checksum.output", "is a folder; name the file that the "
                                         "list is written to");
@@ -130,8 +119,7 @@ result<> check_checksum(const proto::ChecksumPayload& x) {
 }
 
 result<> check_sleep(const proto::SleepPayload& x) {
-  if (auto checked = check_duration("sleep.duration", x.duration()); !checked)
-    return checked;
+  COPPICE_TRY(check_duration("sleep.duration", x.duration()));
   return check_system_text("sleep.journal", x.journal());
 }
 
@@ -203,23 +191,23 @@ result<> check_payload(const spec_t& spec) {
   constexpr auto none = spec_t::PAYLOAD_NOT_SET;
   const std::string_view kind = spec.kind();
   if (kind == "exec") {
-    auto fits = check_case(spec, {spec_t::kExec});
-    return fits ? check_exec(spec.exec()) : fits;
+    COPPICE_TRY(check_case(spec, {spec_t::kExec}));
+    return check_exec(spec.exec());
   }
   if (kind == "checksum") {
-    auto fits = check_case(spec, {spec_t::kChecksum});
-    return fits ? check_checksum(spec.checksum()) : fits;
+    COPPICE_TRY(check_case(spec, {spec_t::kChecksum}));
+    return check_checksum(spec.checksum());
   }
   if (kind == "sleep") {
-    auto fits = check_case(spec, {spec_t::kSleep, none});
-    return fits ? check_sleep(spec.sleep()) : fits;
+    COPPICE_TRY(check_case(spec, {spec_t::kSleep, none}));
+    return check_sleep(spec.sleep());
   }
   if (kind == "request" && spec.has_request())
     return check_request(spec.request());
   if (kind == flow_kind && spec.has_flow())
     return check_run(spec);
-  auto fits = check_case(spec, {spec_t::kText, spec_t::kData, none});
-  return fits ? check_text("text", spec.text()) : fits;
+  COPPICE_TRY(check_case(spec, {spec_t::kText, spec_t::kData, none}));
+  return check_text("text", spec.text());
 }
 
 } // namespace coppice

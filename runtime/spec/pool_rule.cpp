@@ -6,9 +6,9 @@
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <string>
 
 namespace coppice {
@@ -22,14 +22,9 @@ constexpr uint32_t max_places = 1'000'000;
 result<proto::Pool> parse_pool(std::string_view text) {
   auto colon = text.rfind(':');
   auto name = text.substr(0, colon);
-  uint32_t places = 0;
-  if (colon != std::string_view::npos) {
-    auto number = text.substr(colon + 1);
-    auto* end = number.data() + number.size();
-    auto [stop, err] = std::from_chars(number.data(), end, places);
-    if (err != std::errc{} || stop != end)
-      places = 0;
-  }
+  auto places = colon == text.npos
+                  ? 0
+                  : parse_number<uint32_t>(text.substr(colon + 1)).value_or(0);
   if (!is_name(name, max_pool_bytes) || places == 0 || places > max_places)
     return error{ec::invalid_argument,
                  "is " + in_quotes(text)

@@ -23,6 +23,32 @@ proto::TaskSpec hide_private_env(proto::TaskSpec x) {
   return x;
 }
 
+bool has_omitted_values(const proto::TaskSpec& x) {
+  return std::ranges::any_of(x.exec().private_env(), [](auto& variable) {
+    return variable.second == private_marker;
+  });
+}
+
+error omitted_values_error(const std::string& id) {
+  return {ec::conflict,
+          "task " + id
+            + " cannot run again: it was restored from a backup, which omits "
+              "the private variables of ended tasks; submit it again"};
+}
+
+std::vector<std::string> values_to_mask(const proto::ExecPayload& x) {
+  std::vector<std::string> out;
+  if (x.private_env().empty())
+    return out;
+  auto listed = x.env().find(slurm_masked_variable);
+  auto names = listed == x.env().end() ? "" : ',' + listed->second;
+  for (auto& [name, value] : x.private_env())
+    if (!x.env().contains(slurm_uid_variable)
+        || names.find(',' + name + ',') != std::string::npos)
+      out.push_back(value);
+  return out;
+}
+
 result<> check_private_env(const proto::TaskSpec& x) {
   auto refuse = [](const std::string& name, const char* why) {
     return bad_field("exec.private_env", in_quotes(name) + why);

@@ -36,19 +36,26 @@ void record_retry_default(const proto::TaskSpec& x, std::string& encoded) {
   addition.AppendToString(&encoded);
 }
 
-void record_retry_default(proto::DefinitionCommand& x) {
+void record_defaults(proto::DefinitionCommand& x) {
   auto record = [](auto& holder) {
     if (needs_retry_default(holder.task()))
       holder.mutable_task()->mutable_retry()->set_once_by_default(true);
   };
-  for (auto& flow : *x.mutable_put())
+  for (auto& flow : *x.mutable_put()) {
+    flow.mutable_timeout(); // Zero, unless it is set.
     for (auto& job : *flow.mutable_jobs())
       record(job);
-  for (auto& trigger : *x.mutable_put_triggers())
+  }
+  for (auto& trigger : *x.mutable_put_triggers()) {
+    trigger.set_has_no_run_limit(trigger.has_task());
     record(trigger);
+  }
 }
 
 bool equals_across_defaults(proto::TaskSpec stored, proto::TaskSpec x) {
+  // Depends on where the client's output goes, which is no option of the task.
+  if (x.has_exec())
+    x.mutable_exec()->set_separate_streams(stored.exec().separate_streams());
   if (!stored.retry().once_by_default()) {
     forget_retry_on_failure(stored);
     forget_retry_on_failure(x);

@@ -20,8 +20,9 @@ bool runs_once(const proto::RetryPolicy& x);
 /// @param encoded The bytes that *x* was parsed from.
 void record_retry_default(const proto::TaskSpec& x, std::string& encoded);
 
-/// Records the default in the commands of the flows and triggers that *x* puts.
-void record_retry_default(proto::DefinitionCommand& x);
+/// Records the default in the commands of the flows and triggers that *x* puts,
+/// and also that their runs have no time limit by default.
+void record_defaults(proto::DefinitionCommand& x);
 
 /// Returns whether two specs are equal, apart from what only follows from the
 /// default under which each was stored. Replicas must agree on the result.

@@ -5,6 +5,7 @@
 
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <boost/algorithm/string/replace.hpp>
 
@@ -22,7 +23,7 @@ std::string find_indented_end(std::istream& lines) {
   auto drops_tabs = false;
   auto was_indented = false;
   for (std::string line; std::getline(lines, line);) {
-    auto text = without_blanks(line);
+    auto text = trim(line, space_or_tab);
     if (!word.empty()) {
       was_indented |= text == word;
       if (line.erase(0, drops_tabs ? line.find_first_not_of('\t') : 0) == word)
@@ -47,20 +48,21 @@ std::vector<std::string> interpreter_of(std::string_view script) {
   script.remove_prefix(
     std::min(script.find_first_not_of(" \t\r\n"), script.size()));
   auto line = script.substr(0, script.find_first_of("\r\n"));
-  line = line.starts_with("#!") ? without_blanks(line.substr(2)) : "";
+  line = line.starts_with("#!") ? trim(line.substr(2), space_or_tab) : "";
   if (line.empty())
     return {"sh", "-e"};
   auto program = line.substr(0, line.find_first_of(" \t"));
   std::vector<std::string> out{std::string{program}};
   // All the rest is one argument.
-  if (auto rest = without_blanks(line.substr(program.size())); !rest.empty())
+  if (auto rest = trim(line.substr(program.size()), space_or_tab);
+      !rest.empty())
     out.emplace_back(rest);
   return out;
 }
 
 std::string first_line_of_script(std::string_view script) {
   while (!script.empty()) {
-    auto line = without_blanks(script.substr(0, script.find('\n')));
+    auto line = trim(script.substr(0, script.find('\n')), space_or_tab);
     script.remove_prefix(std::min(script.find('\n'), script.size() - 1) + 1);
     if (line.empty() || line.starts_with('#'))
       continue;
@@ -93,7 +95,7 @@ std::string indentation_warning(std::string_view script) {
                    "script; put it at the start of its line";
   }
   for (std::string line; std::getline(lines, line);)
-    if (auto text = without_blanks(line);
+    if (auto text = trim(line, space_or_tab);
         !text.empty() && !text.starts_with('#'))
       return line[0] == text[0] ? ""
                                 : "Python refuses an indented first statement; "

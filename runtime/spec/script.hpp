@@ -9,6 +9,9 @@
 
 namespace coppice {
 
+/// Name of the file with a task's script, in the folder of its attempt.
+inline constexpr auto script_file = ".script";
+
 /// Returns the interpreter and its argument for a script: its `#!` line as
 /// Linux parses it, or else `sh -e`. The script file then need not be
 /// executable.

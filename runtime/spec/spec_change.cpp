@@ -157,6 +157,12 @@ bool applies_at_once(std::string_view key) {
   return row_of_option(key).timing == change_timing::at_once;
 }
 
+bool changes_reuse_key(std::string_view key) {
+  return row_of_option(key).changes_result || key == "label" || key == "node"
+         || key == "nodes" || key == "output" || key == "gitignore"
+         || key == "name";
+}
+
 std::string_view change_key_of(std::string_view key) {
   return key == "readonly_input" ? "input" : key;
 }
@@ -248,8 +254,7 @@ bool describes_option(const std::string& text, const std::string& key) {
 
 result<proto::SpecChange> read_change(std::string_view json) {
   proto::SpecChange out;
-  if (auto read = read_spec(json, *out.mutable_values()); !read)
-    return read.error();
+  COPPICE_TRY(read_spec(json, *out.mutable_values()));
   for (auto& x : changeable_fields())
     if (!changes_option(out, x.key)
         && has_json_field(json, x.path, *proto::TaskSpec::descriptor()))

@@ -20,6 +20,9 @@ bool changes_option(const proto::SpecChange& x, std::string_view key);
 /// Returns whether a change of the option *key* affects a running attempt.
 bool applies_at_once(std::string_view key);
 
+/// Returns whether the option *key* may be a part of a `ReuseKey`.
+bool changes_reuse_key(std::string_view key);
+
 /// Returns the key that a `SpecChange` uses for an option of `coppice run`.
 std::string_view change_key_of(std::string_view key);
 

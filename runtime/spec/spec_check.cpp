@@ -15,6 +15,7 @@
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <google/protobuf/io/coded_stream.h>
@@ -102,19 +103,15 @@ result<> check_key(const proto::TaskSpec& spec) {
 result<> check_options(const proto::TaskSpec& spec) {
   for (auto& field : option_fields())
     if (field.check != nullptr)
-      if (auto checked = field.check(spec); !checked)
-        return checked;
+      COPPICE_TRY(field.check(spec));
   return ok();
 }
 
 // -- parts that specs and kinds share -----------------------------------------
 
 result<> check_timeouts(const std::string& field, const proto::Timeouts& x) {
-  if (auto checked = check_duration(field + ".total", x.total()); !checked)
-    return checked;
-  if (auto checked = check_duration(field + ".no_answer", x.no_answer());
-      !checked)
-    return checked;
+  COPPICE_TRY(check_duration(field + ".total", x.total()));
+  COPPICE_TRY(check_duration(field + ".no_answer", x.no_answer()));
   return check_duration(field + ".stall", x.stall());
 }
 
@@ -124,17 +121,13 @@ result<> check_retry(const std::string& field, const proto::RetryPolicy& x) {
                      "is " + std::to_string(x.attempts())
                        + "; it must be from 1 to 1000, or 0 for the default "
                          "of the kind");
-  if (auto checked = check_duration(field + ".backoff", x.backoff()); !checked)
-    return checked;
-  if (auto checked = check_duration(field + ".max_backoff", x.max_backoff());
-      !checked)
-    return checked;
+  COPPICE_TRY(check_duration(field + ".backoff", x.backoff()));
+  COPPICE_TRY(check_duration(field + ".max_backoff", x.max_backoff()));
   for (auto i = 0; i < x.final_errors_size(); ++i) {
     auto path = field + ".final_errors[" + std::to_string(i) + "]";
     if (x.final_errors(i).empty())
       return bad_field(path, "is empty; name an error code, e.g. 'exit_2'");
-    if (auto checked = check_text(path, x.final_errors(i)); !checked)
-      return checked;
+    COPPICE_TRY(check_text(path, x.final_errors(i)));
   }
   return ok();
 }
@@ -183,10 +176,23 @@ std::optional<std::string> peek_text(std::string_view encoded, int field) {
   return in.ConsumedEntireMessage() ? std::optional{text} : std::nullopt;
 }
 
+/// Reads a bool field of an encoded message.
+bool peek_flag(std::string_view encoded, int field) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  uint32_t value = 0;
+  while (auto tag = in.ReadTag())
+    if (WireFormatLite::GetTagFieldNumber(tag) == field
+          ? !in.ReadVarint32(&value)
+          : !WireFormatLite::SkipField(&in, tag))
+      break;
+  return value != 0;
+}
+
 error unknown_kind(const std::string& name, const kind_table& kinds) {
-  std::string known;
-  for (auto& x : kinds.names())
-    known += (known.empty() ? "" : ", ") + x;
+  auto known = join(kinds.names(), ", ");
   return bad_field("kind", "is '" + name
                              + "', which no worker has registered; "
                                "known kinds: "
@@ -222,6 +228,7 @@ proto::FlowRun peek_run_time(std::string_view encoded) {
   out.set_zone(peek_text(run, proto::FlowRun::kZoneFieldNumber).value_or(""));
   out.mutable_scheduled()->ParseFromString(
     peek_text(run, proto::FlowRun::kScheduledFieldNumber).value_or(""));
+  out.set_is_from_file(peek_flag(run, proto::FlowRun::kIsFromFileFieldNumber));
   return out;
 }
 
@@ -231,8 +238,7 @@ result<std::string> peek_product(std::string_view encoded) {
     return error{ec::invalid_argument,
                  "the spec is not a valid coppice.proto.TaskSpec (garbled "
                  "bytes)"};
-  if (auto checked = check_product_name(*product); !checked)
-    return checked.error();
+  COPPICE_TRY(check_product_name(*product));
   if (product->empty())
     product = default_product;
   return *product;
@@ -335,16 +341,13 @@ std::string_view effective_product(const proto::TaskSpec& spec) {
 }
 
 result<> check_kind(const proto::KindInfo& x) {
-  if (auto checked = check_kind_name("name", x.name()); !checked)
-    return checked;
+  COPPICE_TRY(check_kind_name("name", x.name()));
   if (x.timeouts().has_attempt() || !x.timeouts().warn_signal().empty()
       || x.retry().retry_on() != proto::RETRY_ON_FAILURE)
     return bad_field("timeouts.attempt",
                      "and retry.retry_on are for tasks, not for kinds");
-  if (auto checked = check_timeouts("timeouts", x.timeouts()); !checked)
-    return checked;
-  if (auto checked = check_retry("retry", x.retry()); !checked)
-    return checked;
+  COPPICE_TRY(check_timeouts("timeouts", x.timeouts()));
+  COPPICE_TRY(check_retry("retry", x.retry()));
   return check_pauses("retry", x.retry(), effective_retry({}, x));
 }
 
@@ -369,27 +372,19 @@ result<> check_spec(const proto::TaskSpec& spec, size_t encoded_size,
                          "managers); put large data into a file and name it");
   for (auto* check :
        {check_product, check_labels, check_key, check_task_name, check_options})
-    if (auto checked = check(spec); !checked)
-      return checked;
-  if (auto checked = check_kind_name("kind", spec.kind()); !checked)
-    return checked;
+    COPPICE_TRY(check(spec));
+  COPPICE_TRY(check_kind_name("kind", spec.kind()));
   auto* kind = kinds.find(spec);
   if (!kind)
     return unknown_kind(spec.kind(), kinds);
   if (spec.has_timeouts())
-    if (auto checked = check_timeouts("timeouts", spec.timeouts()); !checked)
-      return checked;
-  if (auto checked = check_start(spec); !checked)
-    return checked;
+    COPPICE_TRY(check_timeouts("timeouts", spec.timeouts()));
+  COPPICE_TRY(check_start(spec));
   if (spec.has_retry())
-    if (auto checked = check_retry("retry", spec.retry()); !checked)
-      return checked;
-  if (auto checked
-      = check_pauses("retry", spec.retry(), effective_retry(spec, *kind));
-      !checked)
-    return checked;
-  if (auto checked = check_split(spec, max_payload); !checked)
-    return checked;
+    COPPICE_TRY(check_retry("retry", spec.retry()));
+  COPPICE_TRY(
+    check_pauses("retry", spec.retry(), effective_retry(spec, *kind)));
+  COPPICE_TRY(check_split(spec, max_payload));
   return check_class_size(spec);
 }
 

@@ -42,7 +42,7 @@ bool needs_run_as(std::string_view encoded);
 /// Returns the name of an encoded spec. Cheap, like `peek_command`.
 std::string peek_name(std::string_view encoded);
 
-/// Reads only `scheduled` and `zone` from the spec of a run.
+/// Reads only `scheduled`, `zone` and `is_from_file` from the spec of a run.
 proto::FlowRun peek_run_time(std::string_view encoded);
 
 /// Returns only the kind of an encoded spec and what to do after a failure:

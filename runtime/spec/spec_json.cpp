@@ -5,6 +5,7 @@
 
 #include "runtime/json/proto_json.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -40,11 +41,6 @@ error with_hint(error x) {
   return x;
 }
 
-std::string_view skip_blanks(std::string_view x) {
-  x.remove_prefix(std::min(x.size(), x.find_first_not_of(spec_blanks)));
-  return x;
-}
-
 /// Returns whether the command is one text with blanks. Protobuf takes that for
 /// a list of one, so a command line would become the name of a program.
 bool has_one_text(const proto::TaskSpec& x) {
@@ -56,10 +52,10 @@ bool has_one_text(const proto::TaskSpec& x) {
 result<> check_command(std::string_view json) {
   constexpr std::string_view key = "\"argv\"";
   for (auto at = json.find(key); at != json.npos; at = json.find(key, at + 1)) {
-    auto rest = skip_blanks(json.substr(at + key.size()));
+    auto rest = trim_front(json.substr(at + key.size()), spec_blanks);
     if (!rest.starts_with(':'))
       continue;
-    rest = skip_blanks(rest.substr(1));
+    rest = trim_front(rest.substr(1), spec_blanks);
     auto text = rest.substr(0, rest.find('"', 1));
     if (!text.starts_with('"') || text.find_first_of(spec_blanks) == text.npos)
       continue;

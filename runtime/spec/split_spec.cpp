@@ -9,11 +9,12 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/fill/text_filler.hpp"
 #include "runtime/spec/payload_check.hpp"
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
 #include <optional>
@@ -37,10 +38,9 @@ std::optional<allowance> parse_allowance(const std::string& text) {
   if (text.empty())
     return allowance{};
   allowance out;
-  char* end = nullptr;
-  out.number = std::strtod(text.c_str(), &end);
-  auto rest = std::string_view{end};
-  rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+  std::string_view rest = text.c_str();
+  out.number = take_c_double(rest);
+  rest = trim_front(rest, " ");
   out.is_share = rest == "%";
   auto is_digit = text.front() >= '0' && text.front() <= '9';
   auto most = out.is_share ? 100.0 : double{max_pieces};
@@ -109,10 +109,10 @@ void make_unstartable(proto::ExecPayload& x, const error& why) {
 }
 
 /// @param item Null if the job has no items.
-void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
+void fill_piece(proto::TaskSpec& x, uint32_t number, const proto::Split& split,
                 const std::string* item) {
   auto piece = std::to_string(number);
-  auto pieces = std::to_string(count);
+  auto pieces = std::to_string(count_pieces(split));
   std::optional<item_fields> fields;
   auto find = [&](std::string_view name) -> std::string {
     if (name == "piece" || name == "pieces")
@@ -132,10 +132,15 @@ void fill_piece(proto::TaskSpec& x, uint32_t number, uint32_t count,
     make_unsendable(*x.mutable_request(), okay.error());
   if (!x.has_exec())
     return;
+  // A piece always gets what identifies it: its number, or its item unless that
+  // is a row which gives it a name.
   auto& env = *x.mutable_exec()->mutable_env();
-  env[piece_variable] = std::move(piece);
-  env["COPPICE_PIECES"] = std::move(pieces);
-  if (item)
+  if (!item || gets_variable(x, piece_variable))
+    env[piece_variable] = std::move(piece);
+  if (gets_variable(x, "COPPICE_PIECES"))
+    env["COPPICE_PIECES"] = std::move(pieces);
+  auto is_named_row = split.piece_name().contains(item_field_prefix);
+  if (item && (!is_named_row || gets_variable(x, item_variable)))
     env[item_variable] = *item;
 }
 
@@ -157,8 +162,8 @@ result<> check_sample_piece(proto::TaskSpec job) {
     return check_payload(split_spec{std::move(job)}.piece(0));
   // An item that does not fit fails only its own piece, even the first.
   text_filler sample{[](auto) { return std::string{"0"}; }, max_filled_bytes};
-  auto filled = sample.fill_payload(job, text_filler::pass::piece);
-  return filled ? check_payload(job) : filled;
+  COPPICE_TRY(sample.fill_payload(job, text_filler::pass::piece));
+  return check_payload(job);
 }
 
 } // namespace
@@ -184,6 +189,8 @@ split_spec::split_spec(proto::TaskSpec job) {
   job.clear_after_any();
   job.clear_after_failure();
   job.clear_paused();
+  if (job.exec().files().has_piece())
+    job.mutable_exec()->mutable_files()->clear_piece();
   common_.Swap(&job);
 }
 
@@ -196,24 +203,29 @@ const std::string& split_spec::item(uint32_t number) const {
 
 proto::TaskSpec split_spec::piece(uint32_t number) const {
   auto out = common_;
+  if (out.reuse()
+      || std::ranges::any_of(out.exec().files().inputs(),
+                             &proto::FileInput::is_row))
+    out.mutable_exec()->mutable_files()->set_piece(number);
   if (split_.stored_items().empty()) {
-    fill_piece(out, number, count_pieces(split_),
+    fill_piece(out, number, split_,
                split_.items_size() > 0 ? &item(number) : nullptr);
   } else {
     *out.mutable_split() = split_;
-    (*out.mutable_exec()->mutable_env())[piece_variable]
-      = std::to_string(number);
+    if (!out.reuse())
+      (*out.mutable_exec()->mutable_env())[piece_variable]
+        = std::to_string(number);
   }
   return out;
 }
 
 uint32_t piece_number(const proto::TaskSpec& x) {
+  if (x.exec().files().has_piece())
+    return x.exec().files().piece();
   auto found = x.exec().env().find(piece_variable);
-  uint32_t out = 0;
-  if (found != x.exec().env().end())
-    std::from_chars(found->second.data(),
-                    found->second.data() + found->second.size(), out);
-  return out;
+  return found == x.exec().env().end()
+           ? 0
+           : leading_number<uint32_t>(found->second).value_or(0);
 }
 
 std::set<std::string> item_fields_in(proto::TaskSpec x) {
@@ -251,7 +263,7 @@ result<> give_item(proto::TaskSpec& x, const std::string& item) {
   for (auto& name : item_fields_in(x))
     if (auto found = fields.find(name); !found)
       return error{ec::invalid_argument, "the item " + found.error().message};
-  fill_piece(x, piece_number(x), x.split().count(), &item);
+  fill_piece(x, piece_number(x), x.split(), &item);
   x.clear_split();
   return check_startable(x.exec());
 }
@@ -264,8 +276,7 @@ result<> check_items(const proto::Split& x) {
                               " file and name it");
     if (x.items(i).find('\0') != std::string::npos)
       return bad_field(field, "has a NUL byte; an item must be text");
-    if (auto checked = check_text(field, x.items(i)); !checked)
-      return checked;
+    COPPICE_TRY(check_text(field, x.items(i)));
   }
   return ok();
 }
@@ -301,12 +312,9 @@ result<> check_split(const proto::TaskSpec& spec, size_t max_payload) {
                      "is " + in_quotes(split.max_failed())
                        + "; write how many pieces may fail, e.g. 3, or which"
                          " share, e.g. 0.1%");
-  if (auto checked = check_items(split); !checked)
-    return checked;
-  if (auto checked = check_texts(spec, max_payload); !checked)
-    return checked;
-  if (auto checked = check_item_fields(item_fields_in(spec), split); !checked)
-    return checked;
+  COPPICE_TRY(check_items(split));
+  COPPICE_TRY(check_texts(spec, max_payload));
+  COPPICE_TRY(check_item_fields(item_fields_in(spec), split));
   return check_sample_piece(spec);
 }
 

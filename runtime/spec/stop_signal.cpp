@@ -6,10 +6,10 @@
 #include "runtime/spec/payload_check.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <csignal>
 #include <utility>
 
@@ -28,9 +28,7 @@ constexpr std::array<std::pair<std::string_view, int>, 8> stop_signals{
    {"XCPU", SIGXCPU}}};
 
 auto find_stop_signal(std::string_view text) {
-  std::string name{text};
-  for (auto& c : name)
-    c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  auto name = to_upper(text);
   if (name.starts_with("SIG"))
     name.erase(0, 3);
   return std::ranges::find_if(stop_signals,

@@ -5,6 +5,7 @@
 
 #include "runtime/spec/class_labels.hpp"
 #include "runtime/spec/dependencies.hpp"
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/pool_rule.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -51,6 +52,7 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
     out.set_pieces(count_pieces(x.split()));
     out.set_may_fail(count_may_fail(x.split()));
     out.set_keep_going(x.split().keep_going());
+    out.set_has_turns(has_piece_turns(x));
   }
   for (auto& pool : pools_of(x))
     *out.add_pools() = std::move(pool);

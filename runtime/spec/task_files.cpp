@@ -43,7 +43,8 @@ result<> check_all_stored(const auto& whole) {
   result<> out = ok();
   visit_specs(whole, [&](auto& x, bool is_job) {
     for (auto* input : all_inputs_of(x.exec()))
-      if (out && input->tree().empty() && !(is_job && !input->job().empty()))
+      if (out && input->tree().empty() && !input->is_each()
+          && !(is_job && !input->job().empty()))
         out = error{ec::invalid_argument,
                     "the input " + in_quotes(input->path())
                       + " is not stored; use the command line, or send it with "
@@ -89,11 +90,6 @@ bool saves_when_stopped(const proto::TaskSpec& x) {
          || resume_period(x.exec()).count() == 0;
 }
 
-bool has_resume_options(const proto::TaskSpec& x) {
-  return resumes(x.exec()) || !x.exec().stop_signal().empty()
-         || x.timeouts().has_stop();
-}
-
 bool uses_files(const proto::TaskSpec& x) {
   return any_spec(x, needs_store);
 }
@@ -117,19 +113,18 @@ bool awaits_outputs(const proto::TaskSpec& x) {
 }
 
 bool is_split(const proto::FlowJob& x) {
-  return !x.split().empty() || !x.table().empty()
+  return !x.split().empty() || !x.table().empty() || !x.each().empty()
+         || !x.task().split().stored_items().empty()
          || std::ranges::any_of(x.task().exec().files().inputs(),
                                 &proto::FileInput::is_split);
 }
 
 result<> check_files(const proto::ExecPayload& exec) {
   auto& x = exec.files();
-  if (auto okay = exec.has_runs_in() ? check_environment(exec.runs_in()) : ok();
-      !okay)
-    return okay;
-  if (!has_files(exec))
+  COPPICE_TRY(exec.has_runs_in() ? check_environment(exec.runs_in()) : ok());
+  if (!has_files(exec) && x.excludes().empty())
     return ok();
-  if (!exec.folder().empty())
+  if (has_files(exec) && !exec.folder().empty())
     return bad_field(
       "exec.folder",
       "cannot be used with inputs, outputs or resume, which are in a "
@@ -142,25 +137,24 @@ result<> check_files(const proto::ExecPayload& exec) {
       return bad_field(field, "has more than 64 paths; name a folder, or use "
                               "a pattern in quotes");
   for (auto& y : x.inputs()) {
-    if (auto okay = check_pattern(y.is_readonly() ? "readonly_input"
-                                                  : "exec.files.inputs",
-                                  y.path(), !y.job().empty());
-        !okay)
-      return okay;
+    COPPICE_TRY(
+      check_pattern(y.is_readonly() ? "readonly_input" : "exec.files.inputs",
+                    y.path(), !y.job().empty()));
     if (!y.tree().empty() && !is_object_id(y.tree(), object_kind::tree))
       return bad_field("exec.files.inputs", "has an invalid id of a tree");
     if (y.is_readonly() && y.is_split())
       return bad_field("exec.files.inputs", "cannot be read-only and split");
+    if (y.is_readonly() && is_for_one_piece(y))
+      return bad_field("readonly_input",
+                       "differs for each piece, so no copy can be shared; "
+                       "make it an input");
   }
   for (auto& y : x.outputs())
-    if (auto okay = check_pattern("exec.files.outputs", y, true); !okay)
-      return okay;
+    COPPICE_TRY(check_pattern("exec.files.outputs", y, true));
   for (auto& y : x.excludes())
-    if (auto okay = check_pattern("exec.files.excludes", y, false); !okay)
-      return okay;
+    COPPICE_TRY(check_pattern("exec.files.excludes", y, false));
   for (auto& y : x.resume())
-    if (auto okay = check_pattern("exec.files.resume", y, true); !okay)
-      return okay;
+    COPPICE_TRY(check_pattern("exec.files.resume", y, true));
   return check_duration("exec.files.resume_every", x.resume_every());
 }
 
@@ -183,7 +177,7 @@ all_inputs_of(const proto::ExecPayload& x) {
 std::vector<std::string> copied_trees(const proto::TaskFiles& x) {
   std::vector<std::string> out;
   for (auto& input : x.inputs())
-    if (!input.is_readonly() && !input.is_split())
+    if (!input.is_readonly() && !is_for_one_piece(input))
       out.push_back(input.tree());
   return out;
 }

@@ -21,6 +21,11 @@ bool has_files(const proto::ExecPayload& x);
 
 bool has_readonly_inputs(const proto::TaskFiles& x);
 
+/// Returns whether each piece gets other files of this input.
+inline bool is_for_one_piece(const proto::FileInput& x) {
+  return x.is_split() || x.is_row() || x.is_each();
+}
+
 /// Returns whether a command uses `--resume`: files in its folder are its
 /// checkpoint.
 inline bool resumes(const proto::ExecPayload& x) {
@@ -34,11 +39,7 @@ std::chrono::milliseconds resume_period(const proto::ExecPayload& x);
 /// Returns whether a command is expected to save when it is told to stop.
 bool saves_when_stopped(const proto::TaskSpec& x);
 
-/// Returns whether a task `resumes`, or says how to stop it.
-bool has_resume_options(const proto::TaskSpec& x);
-
-/// Returns whether a task, or any job in it, needs the file store. Older
-/// managers and workers would ignore its files.
+/// Returns whether a task, or any job in it, needs the file store.
 bool uses_files(const proto::TaskSpec& x);
 
 /// Returns the ids of the stored trees that *x* refers to, sorted and unique.
@@ -47,7 +48,7 @@ std::vector<std::string> trees_of(const proto::DefinitionCommand& x);
 std::vector<std::string> trees_of(const proto::DefinitionRow& x);
 
 /// Returns whether a job has inputs that are still to be filled from the
-/// outputs of earlier jobs.
+/// outputs of earlier jobs, and so needs `gather_inputs`.
 bool awaits_outputs(const proto::TaskSpec& x);
 
 /// Returns whether a job of a flow has pieces.

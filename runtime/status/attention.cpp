@@ -7,6 +7,7 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/status/manager_concerns.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <map>
@@ -53,10 +54,6 @@ public:
 private:
   std::vector<proto::Concern> all_;
 };
-
-std::string plural(uint64_t n, const std::string& what) {
-  return std::to_string(n) + " " + what + (n == 1 ? "" : "s");
-}
 
 /// Returns why *x* is *what* if its notes say so, else just that it is.
 std::string words_on(const proto::Node& x, const std::string& what) {
@@ -231,6 +228,8 @@ void look_at_service(const proto::ServiceRow& x, concerns& out) {
   std::set<uint32_t> all;
   std::set<uint32_t> well;
   for (auto& place : x.places()) {
+    if (is_scaled_away(x, place))
+      continue;
     all.insert(place.instance());
     if (is_well(place))
       well.insert(place.instance());
@@ -244,7 +243,7 @@ void look_at_service(const proto::ServiceRow& x, concerns& out) {
   auto ready = well.size();
   const proto::ServicePlace* bad = nullptr;
   for (auto& place : x.places())
-    if (!well.contains(place.instance())
+    if (!well.contains(place.instance()) && !is_scaled_away(x, place)
         && (bad == nullptr || bad->why().empty()))
       bad = &place;
   if (bad == nullptr && ready > 0)

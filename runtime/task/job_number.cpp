@@ -3,9 +3,10 @@
 
 #include "runtime/task/job_number.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <utility>
 
 namespace coppice::slurm {
@@ -27,13 +28,6 @@ std::string digits_of(uint64_t x, size_t width) {
   return std::string(width - std::min(width, digits.size()), '0') + digits;
 }
 
-template <class T>
-bool read_digits(std::string_view text, T& out) {
-  auto* end = text.data() + text.size();
-  auto [rest, code] = std::from_chars(text.data(), end, out);
-  return code == std::errc{} && rest == end;
-}
-
 } // namespace
 
 std::string job_number(const task_id& x) {
@@ -48,19 +42,20 @@ std::string job_number(const task_id& x) {
 }
 
 std::optional<task_id> parse_job_number(std::string_view text) {
-  if (uint32_t x = 0; read_digits(text, x))
-    return task_id{static_cast<uint32_t>(x / short_sequences), 1,
-                   x % short_sequences};
+  if (auto x = parse_number<uint32_t>(text))
+    return task_id{static_cast<uint32_t>(*x / short_sequences), 1,
+                   *x % short_sequences};
   if (!text.starts_with('1') && !text.starts_with('2'))
     return std::nullopt;
   auto [first, second] = long_widths[text[0] == '1' ? 0 : 1];
-  task_id out;
-  if (text.size() < 11 + first + second
-      || !read_digits(text.substr(1, first), out.product)
-      || !read_digits(text.substr(1 + first, second), out.binding)
-      || !read_digits(text.substr(1 + first + second), out.sequence))
+  if (text.size() < 11 + first + second)
     return std::nullopt;
-  return out;
+  auto product = parse_number<uint32_t>(text.substr(1, first));
+  auto binding = parse_number<uint32_t>(text.substr(1 + first, second));
+  auto sequence = parse_number<uint64_t>(text.substr(1 + first + second));
+  if (!product || !binding || !sequence)
+    return std::nullopt;
+  return task_id{*product, *binding, *sequence};
 }
 
 } // namespace coppice::slurm

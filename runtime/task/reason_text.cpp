@@ -71,6 +71,8 @@ const char* describe(proto::Reason x) noexcept {
       return "the attempt ran for too long";
     case proto::RANK_STOPPED:
       return "it was stopped with another rank";
+    case proto::REUSED:
+      return "it was reused";
     case proto::RESTORED:
       return "the cluster was restored from a backup";
     default:
@@ -82,6 +84,14 @@ std::string reason_text(proto::Reason x) {
   auto is_plain = x == proto::REASON_UNSPECIFIED || x == proto::NEW
                   || x == proto::COMPLETED || !proto::Reason_IsValid(x);
   return is_plain ? "" : describe(x);
+}
+
+std::string reason_text(const proto::Task& x) {
+  if (!x.reused_from().empty())
+    return "reused from " + x.reused_from();
+  if (x.has_piece() && x.reason() == proto::FAILED_BEFORE)
+    return "its piece in an earlier job has not succeeded";
+  return reason_text(x.reason());
 }
 
 } // namespace coppice

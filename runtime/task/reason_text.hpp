@@ -15,4 +15,7 @@ const char* describe(proto::Reason x) noexcept;
 /// Like `describe`, but empty where that adds nothing to the state of the task.
 std::string reason_text(proto::Reason x);
 
+/// The same for the reason of a task, with what else the task tells about it.
+std::string reason_text(const proto::Task& x);
+
 } // namespace coppice

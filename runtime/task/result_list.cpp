@@ -3,21 +3,20 @@
 
 #include "runtime/task/result_list.hpp"
 
+#include "runtime/text/strings.hpp"
+
 namespace coppice {
 
 namespace {
 
 void append_text(std::string& out, std::string_view text) {
-  constexpr auto digits = std::string_view{"0123456789abcdef"};
   out += '"';
   for (auto c : text) {
     if (c == '"' || c == '\\') {
       out += '\\';
       out += c;
-    } else if (auto byte = static_cast<unsigned char>(c); byte < 0x20) {
-      out += "\\u00";
-      out += digits[byte >> 4];
-      out += digits[byte & 15];
+    } else if (static_cast<unsigned char>(c) < 0x20) {
+      out += "\\u00" + to_hex({&c, 1});
     } else {
       out += c;
     }

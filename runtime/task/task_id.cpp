@@ -5,11 +5,11 @@
 
 #include "runtime/invariant.hpp"
 #include "runtime/key_codec.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fmt/compile.h>
 
 #include <array>
-#include <charconv>
 
 namespace coppice {
 
@@ -21,10 +21,10 @@ bool read_number(std::string_view& text, char stop, T& out) {
   auto end = stop == '\0' ? text.size() : text.find(stop);
   if (end == std::string_view::npos || end == 0 || text[0] == '0')
     return false;
-  auto last = text.data() + end;
-  auto [rest, code] = std::from_chars(text.data(), last, out);
-  if (code != std::errc{} || rest != last)
+  auto number = parse_number<T>(text.substr(0, end));
+  if (!number)
     return false;
+  out = *number;
   text.remove_prefix(stop == '\0' ? end : end + 1);
   return true;
 }

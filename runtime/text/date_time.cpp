@@ -59,9 +59,8 @@ std::optional<date_time> read_date_time(const std::string& text) {
     auto offset = x.tm_gmtoff;
     // A leap second is the first second of the next minute, or even day.
     auto second = std::exchange(x.tm_sec, 0);
-    auto is_leap = second > 59 && x.tm_hour == 23 && x.tm_min == 59;
     date_time result{::timegm(&x) + second, std::nullopt, format.has_time,
-                     has_fraction, is_leap || plain != text};
+                     has_fraction};
     if (x.tm_mday != day)
       return std::nullopt;
     if (format.has_offset)

@@ -19,8 +19,6 @@ struct date_time {
   bool has_time = false;
   /// Whether the time lies between *local* and the next second.
   bool has_fraction = false;
-  /// Whether it has a spelling that managers know only from table format 10 on.
-  bool is_extended = false;
 };
 
 /// How a fraction becomes a whole second. A start is rounded up, so that it is

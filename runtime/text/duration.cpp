@@ -3,9 +3,10 @@
 
 #include "runtime/text/duration.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <cstdint>
 #include <limits>
 
@@ -53,14 +54,12 @@ result<milliseconds> parse_duration(std::string_view text) {
   uint64_t sum = 0;
   auto next = units.begin();
   for (auto rest = text; !rest.empty();) {
-    uint64_t n = 0;
-    auto [end, code]
-      = std::from_chars(rest.data(), rest.data() + rest.size(), n);
-    if (code == std::errc::invalid_argument)
+    if (rest[0] < '0' || rest[0] > '9')
       return bad_duration(text, "a number is missing");
-    if (code != std::errc{})
+    auto number = take_number<uint64_t>(rest);
+    if (!number)
       return bad_duration(text, "it is too long");
-    rest.remove_prefix(static_cast<size_t>(end - rest.data()));
+    auto n = *number;
     auto name = take_unit(rest);
     auto found = std::find_if(next, units.end(),
                               [=](const unit& x) { return x.name == name; });

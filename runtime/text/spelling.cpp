@@ -3,6 +3,7 @@
 
 #include "runtime/text/spelling.hpp"
 
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -19,9 +20,7 @@ std::string in_quotes(std::string_view text) {
 }
 
 bool mentions(std::string_view text, std::string_view part) {
-  auto lower
-    = [](char c) { return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : int{c}; };
-  auto same = [&](char a, char b) { return lower(a) == lower(b); };
+  auto same = [](char a, char b) { return to_lower(a) == to_lower(b); };
   return std::search(text.begin(), text.end(), part.begin(), part.end(), same)
            != text.end()
          || part.empty();

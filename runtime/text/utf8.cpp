@@ -3,35 +3,14 @@
 
 #include "runtime/text/utf8.hpp"
 
+#include <boost/locale/utf.hpp>
+
 #include <cstdint>
 #include <cstring>
 
 namespace coppice {
 
 namespace {
-
-/// Returns the size of the valid sequence at the start of *x*, or 0. The bounds
-/// of the second byte are those of RFC 3629, section 4: they exclude overlong
-/// forms, surrogates, and everything above U+10FFFF.
-size_t sequence_size(std::string_view x) noexcept {
-  auto byte = [=](size_t i) { return static_cast<unsigned char>(x[i]); };
-  auto first = byte(0);
-  if (first < 0x80)
-    return 1;
-  if (first < 0xC2 || first > 0xF4)
-    return 0;
-  size_t size = first < 0xE0 ? 2 : first < 0xF0 ? 3 : 4;
-  if (x.size() < size)
-    return 0;
-  unsigned low = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
-  unsigned high = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
-  if (byte(1) < low || byte(1) > high)
-    return 0;
-  for (size_t i = 2; i < size; ++i)
-    if (byte(i) < 0x80 || byte(i) > 0xBF)
-      return 0;
-  return size;
-}
 
 /// Returns whether *x* begins with eight ASCII characters.
 bool starts_with_ascii_word(std::string_view x) noexcept {
@@ -45,14 +24,12 @@ bool starts_with_ascii_word(std::string_view x) noexcept {
 } // namespace
 
 utf8_character first_utf8(std::string_view x) noexcept {
-  auto size = x.empty() ? 0 : sequence_size(x);
-  if (size == 0)
+  namespace utf = boost::locale::utf;
+  auto rest = x.begin();
+  auto point = utf::utf_traits<char>::decode(rest, x.end());
+  if (point == utf::illegal || point == utf::incomplete)
     return {};
-  auto byte = [=](size_t i) { return static_cast<unsigned char>(x[i]); };
-  uint32_t point = size == 1 ? byte(0) : byte(0) & (0x7Fu >> size);
-  for (size_t i = 1; i < size; ++i)
-    point = (point << 6) | (byte(i) & 0x3Fu);
-  return {point, size};
+  return {point, static_cast<size_t>(rest - x.begin())};
 }
 
 size_t first_invalid_utf8(std::string_view x) noexcept {
@@ -66,7 +43,7 @@ size_t first_invalid_utf8(std::string_view x) noexcept {
       ++pos;
       continue;
     }
-    auto n = sequence_size(x.substr(pos));
+    auto n = first_utf8(x.substr(pos)).size;
     if (n == 0)
       break;
     pos += n;
@@ -82,7 +59,7 @@ std::string to_valid_utf8(std::string_view x) {
   std::string out;
   out.reserve(x.size());
   while (!x.empty()) {
-    auto n = sequence_size(x);
+    auto n = first_utf8(x).size;
     out += n > 0 ? x.substr(0, n) : "\xEF\xBF\xBD";
     x.remove_prefix(n > 0 ? n : 1);
   }

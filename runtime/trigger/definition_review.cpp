@@ -13,15 +13,18 @@
 #include "runtime/spec/item_list.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/option_fields.hpp"
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "runtime/trigger/firing_place.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -106,14 +109,33 @@ check_conditions(const google::protobuf::RepeatedPtrField<std::string>& xs,
   return ok();
 }
 
+result<> check_fixed_names(const proto::Split& x) {
+  std::set<std::string> names;
+  // Names that are made of numbers are all usable if the first two are.
+  auto count = x.items().empty() ? static_cast<int>(std::min(x.count(), 2u))
+                                 : x.items_size();
+  for (auto i = 0; i < count && !x.piece_name().empty(); ++i) {
+    auto name = piece_name_of(x, static_cast<uint32_t>(i),
+                              x.items().empty() ? "" : x.items(i));
+    if (!name)
+      return definition_key_error("piece_name", name.error().message);
+    if (!names.insert(name.value()).second)
+      return definition_key_error("piece_name", "two pieces have the name "
+                                                  + in_quotes(name.value()));
+  }
+  return ok();
+}
+
 result<> check_fixed_split(const proto::FlowJob& x) {
   if (file_in_split(x).starts_with('/'))
     return error{ec::invalid_argument, split_from_file_error};
   if (x.split().find("{{") != std::string::npos)
     return ok();
-  auto split = parse_split(x.split());
-  auto okay = split ? check_items(split.value()) : split.error();
-  return okay ? check_item_fields(item_fields_in(x), split.value()) : okay;
+  auto split = COPPICE_TRY(parse_split(x.split()));
+  COPPICE_TRY(check_items(split));
+  split.set_piece_name(x.task().split().piece_name());
+  COPPICE_TRY(check_fixed_names(split));
+  return check_item_fields(item_fields_in(x), split);
 }
 
 result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
@@ -124,8 +146,7 @@ result<> check_new_job(const proto::Flow& flow, const proto::FlowJob& x,
   if (x.has_task())
     return check_job_task(x);
   if (auto* inner = find(x.flow()))
-    if (auto okay = check_arguments(x, *inner); !okay)
-      return okay;
+    COPPICE_TRY(check_arguments(x, *inner));
   auto options = x.options();
   options.set_kind("noop");
   return check_sample_task(std::move(options), false);
@@ -191,14 +212,12 @@ void warn_of_parameters(const proto::Flow& x, warning_list& out) {
   }
 }
 
-/// Returns the warning for excludes in a command without files; empty if it has
-/// no excludes.
+/// Returns the warning for filters of inputs in a command without files; empty
+/// if it has no such filter.
 std::string unused_exclude_warning(const proto::TaskFiles& x) {
-  if (x.excludes().empty() && x.exclude_from().empty())
-    return x.gitignore() ? "gitignore: has no effect without 'input'" : "";
-  return x.excludes().empty()
-           ? "exclude_from: has no effect without 'input'"
-           : "exclude: has no effect without 'input' or 'output'";
+  if (!x.exclude_from().empty())
+    return "exclude_from: has no effect without 'input'";
+  return x.gitignore() ? "gitignore: has no effect without 'input'" : "";
 }
 
 /// Warns only if no job has files: the patterns may come from the defaults.
@@ -249,13 +268,12 @@ warning_list job_warnings(const proto::Flow& flow, const proto::FlowJob& x) {
   if (x.has_task() && !x.with().empty())
     out.emplace_back("with: has no effect: only a job that runs a flow has it");
   auto& task = x.has_task() ? x.task() : x.options();
-  auto limit = to_milliseconds(
-    flow.has_timeout() ? flow.timeout() : kind_of_runs().timeouts().total());
-  if (x.run_if() != proto::ALWAYS
+  auto limit = to_milliseconds(flow.timeout());
+  if (x.run_if() != proto::ALWAYS && limit.count() > 0
       && to_milliseconds(task.timeouts().total()) > limit)
     out.push_back("timeout: the whole run times out earlier, after "
                   + format_duration(limit)
-                  + "; set 'timeout' at the top of the file");
+                  + "; raise 'timeout' at the top of the file");
   return out;
 }
 
@@ -287,14 +305,14 @@ result<> check_new_definition(const proto::Flow& x, const flow_finder& find) {
 }
 
 result<> check_new_definition(const proto::Trigger& x) {
-  if (auto okay = check_trigger_values(x); !okay)
-    return okay;
+  COPPICE_TRY(check_trigger_values(x));
   if (auto okay = check_conditions(x.schedule().when()); !okay || !x.has_task())
     return okay;
   if (is_for_nodes(x) && !x.task().node().empty())
     return definition_key_error("node", node_conflicts_with_where);
   if (is_for_nodes(x) && x.task().exec().nodes() > 0)
     return definition_key_error("nodes", gang_conflicts_with_where);
+  COPPICE_TRY(check_outside_flow(x.task()));
   return check_sample_task(x.task(), false);
 }
 
@@ -345,7 +363,7 @@ std::vector<std::string> warnings_of_stored(const proto::Trigger& x) {
 }
 
 std::string_view file_in_split(const proto::FlowJob& x) {
-  auto text = without_blanks(x.split());
+  auto text = trim(x.split(), space_or_tab);
   return text.starts_with('@') && text.find('\n') == text.npos ? text.substr(1)
                                                                : "";
 }

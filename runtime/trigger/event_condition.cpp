@@ -29,8 +29,7 @@ result<> check_event_condition(const std::string& text) {
   auto refuse = [&](const std::string& what) {
     return error{ec::invalid_argument, in_quotes(text) + " " + what};
   };
-  if (auto parsed = parse_condition(text); !parsed)
-    return parsed.error();
+  COPPICE_TRY(parse_condition(text));
   size_t asked = 0;
   auto find = [&](std::string_view name) -> std::optional<std::string_view> {
     ++asked;

@@ -113,7 +113,8 @@ result<> check_with_text(const std::string& key, const std::string& text) {
   return ok();
 }
 
-/// Keeps the default timeout of a run from cutting its only task short.
+/// Keeps the timeout that a run has without `Trigger.has_no_run_limit` from
+/// cutting its only task short.
 void make_room_for(const proto::TaskSpec& task, proto::TaskSpec& run) {
   // The time of a task counts from its first lease, that of its run earlier.
   constexpr std::chrono::hours room_to_wait{24};
@@ -235,6 +236,8 @@ const proto::Flow* flow_of(const proto::Trigger& x, const flow_finder& find,
   job.set_name(only_job);
   *job.mutable_task() = x.task();
   made.set_result(result_of_only_job());
+  if (x.has_no_run_limit())
+    made.mutable_timeout();
   return &made;
 }
 
@@ -255,15 +258,15 @@ result<proto::TaskSpec> make_firing(const proto::Trigger& x, int64_t seconds,
   now.set_zone(x.schedule().zone());
   now.set_event(event);
   auto with = x.with();
-  if (auto okay = fill_parameters(now, with); !okay)
-    return okay.error();
+  COPPICE_TRY(fill_parameters(now, with));
   auto out = start_flow(*flow, with, {seconds, now.zone()}, find);
   if (!out)
     return out;
   out.value().mutable_flow()->set_event(event);
   *out.value().mutable_flow()->mutable_parameter_errors()
     = now.parameter_errors();
-  make_room_for(x.task(), out.value());
+  if (!x.has_no_run_limit())
+    make_room_for(x.task(), out.value());
   if (!service_of(x).empty())
     tie_to_node(*out.value().mutable_flow());
   return out;
@@ -286,8 +289,7 @@ result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
     return refuse("name: " + in_quotes(x.name())
                   + " is not PRODUCT/NAME; use letters, digits, . _ and -, at "
                     "most 128 for PRODUCT and 64 for NAME");
-  if (auto okay = check_place(x); !okay)
-    return okay;
+  COPPICE_TRY(check_place(x));
   if (x.has_task() && !x.flow().empty())
     return refuse("flow: a trigger starts a flow or a task, not both");
   if (x.task().has_request())
@@ -319,15 +321,13 @@ result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
 
 result<> check_trigger_values(const proto::Trigger& x) {
   for (auto& [name, text] : x.with())
-    if (auto okay = check_with_text("with." + name, text); !okay)
-      return okay;
+    COPPICE_TRY(check_with_text("with." + name, text));
   return ok();
 }
 
 result<> check_trigger_dates(const proto::Trigger& x) {
   for (auto& [name, text] : x.with())
-    if (auto okay = check_new_text("with." + name, text); !okay)
-      return okay;
+    COPPICE_TRY(check_new_text("with." + name, text));
   proto::Flow made;
   if (x.has_task())
     flow_of(x, nullptr, made);
@@ -335,14 +335,6 @@ result<> check_trigger_dates(const proto::Trigger& x) {
   if (!okay)
     drop_only_job(okay.error().message);
   return okay;
-}
-
-bool has_date_arithmetic(const proto::Trigger& x) {
-  proto::Flow made;
-  if (x.has_task())
-    return has_date_arithmetic(*flow_of(x, nullptr, made));
-  return std::any_of(x.with().begin(), x.with().end(),
-                     [](auto& y) { return has_date_arithmetic(y.second); });
 }
 
 } // namespace coppice

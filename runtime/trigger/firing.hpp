@@ -94,7 +94,4 @@ result<> check_trigger_dates(const proto::Trigger& x);
 /// Checks that each placeholder in `with` has a value.
 result<> check_trigger_values(const proto::Trigger& x);
 
-/// Returns whether the task or `with` shifts or formats a date or time.
-bool has_date_arithmetic(const proto::Trigger& x);
-
 } // namespace coppice

@@ -13,6 +13,7 @@
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "runtime/trigger/run_replacements.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -79,11 +80,9 @@ result<proto::Flow> align_jobs(const proto::Flow& old,
   }
   if (!left.empty())
     return cannot_renew(name_job(old, left.begin()->first) + " was added");
-  auto plan = order_jobs(out);
-  if (!plan)
-    return plan.error();
+  auto plan = COPPICE_TRY(order_jobs(out));
   for (auto i = 0; i < out.jobs_size(); ++i)
-    if (plan.value().jobs[static_cast<size_t>(i)].place != i)
+    if (plan.jobs[static_cast<size_t>(i)].place != i)
       return cannot_renew(name_job(old, out.jobs(i).name())
                           + " now waits for a job that came after it");
   return out;
@@ -98,13 +97,13 @@ public:
     // nop
   }
 
-  /// Returns a new run for the same time, event and parameters.
+  /// Returns a new run for the same time, event, parameters and replacements.
   result<proto::TaskSpec> make() {
-    if (auto okay = add(run_.flow()); !okay)
-      return okay.error();
+    if (run_.is_from_file())
+      return cannot_renew("it was started from a file");
+    COPPICE_TRY(add(run_.flow()));
     for (auto& flow : run_.flows())
-      if (auto okay = add(flow); !okay)
-        return okay.error();
+      COPPICE_TRY(add(flow));
     auto out = start();
     if (!out)
       return out;
@@ -117,6 +116,8 @@ public:
           && !run_.parameter_errors().contains(name))
         return cannot_renew("the parameter " + in_quotes(name)
                             + " would get another value");
+    COPPICE_TRY(replace_in_run(run_.replaced(), run_.flow(),
+                               *out.value().mutable_flow()));
     return out;
   }
 
@@ -126,10 +127,8 @@ private:
     auto* flow = find_latest(latest_, old.name(), made);
     if (!flow)
       return cannot_renew(old.name() + " is not defined any more");
-    auto aligned = align_jobs(old, *flow);
-    if (!aligned)
-      return aligned.error();
-    flows_[old.name()] = std::move(aligned.value());
+    auto aligned = COPPICE_TRY(align_jobs(old, *flow));
+    flows_[old.name()] = std::move(aligned);
     return ok();
   }
 
@@ -201,7 +200,8 @@ definition_list definitions_in(const proto::Reply& x) {
 }
 
 uint64_t digest_of(const proto::FlowRun& x) {
-  return digest_with_nested(x.flow(), finder_of(x));
+  return x.has_replaced() ? x.stored_digest()
+                          : digest_with_nested(x.flow(), finder_of(x));
 }
 
 std::string warn_of_change(const proto::RunOrigin& x,
@@ -241,6 +241,7 @@ result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
   out.mutable_flow()->mutable_flows()->Swap(from.mutable_flows());
   out.mutable_flow()->mutable_parameters()->swap(*from.mutable_parameters());
   *out.mutable_flow()->mutable_parameter_errors() = from.parameter_errors();
+  out.mutable_flow()->set_stored_digest(from.stored_digest());
   return out;
 }
 

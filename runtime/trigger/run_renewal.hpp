@@ -30,8 +30,8 @@ std::string warn_of_change(const proto::RunOrigin& x,
                            const definition_list& latest);
 
 /// Returns the spec of a run with the latest definitions. The run keeps its
-/// key, time, event and parameters, and each job keeps its position, which is
-/// its id.
+/// key, time, event, parameters and replacements, and each job keeps its
+/// position, which is its id.
 /// @returns `conflict` if that is impossible; the text says what to do.
 result<proto::TaskSpec> renew_run(const proto::TaskSpec& run,
                                   const definition_list& latest);

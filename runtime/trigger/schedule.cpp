@@ -55,8 +55,7 @@ result<schedule> schedule::make(const proto::Schedule& x,
     return refuse("zone", zone.error().message);
   out.zone_ = std::move(zone.value());
   for (auto& text : x.cron())
-    if (auto okay = out.add_cron(text); !okay)
-      return okay.error();
+    COPPICE_TRY(out.add_cron(text));
   if (x.has_every()) {
     auto interval = to_milliseconds(x.every()).count();
     if (interval < 1'000 || interval % 1'000 != 0)
@@ -173,13 +172,6 @@ std::string show_time(const time_zone& zone, int64_t seconds) {
   return out + " " + zone.abbreviation(seconds);
 }
 
-bool has_extended_dates(const proto::Schedule& x) {
-  return std::any_of(x.at().begin(), x.at().end(), [](auto& text) {
-    auto date = read_date_time(text);
-    return date && date->is_extended;
-  });
-}
-
 result<> check_calendar(const proto::Calendar& x) {
   if (!is_name(x.name(), max_calendar_bytes))
     return error{
@@ -187,8 +179,7 @@ result<> check_calendar(const proto::Calendar& x) {
       in_quotes(x.name())
         + " is not a valid calendar name; use 1 to 64 letters, digits, "
           ". _ and -"};
-  if (auto okay = check_product_name(x.product()); !okay)
-    return okay;
+  COPPICE_TRY(check_product_name(x.product()));
   for (auto& text : x.dates())
     if (auto day = read_day(text); !day)
       return error{ec::invalid_argument,

@@ -83,9 +83,6 @@ private:
 /// Renders a time for users, e.g. "2026-11-24 02:30 CET".
 std::string show_time(const time_zone& zone, int64_t seconds);
 
-/// Returns whether `at` has a date that older managers cannot read.
-bool has_extended_dates(const proto::Schedule& x);
-
 /// Checks the days of a calendar.
 /// @returns `invalid_argument`
 result<> check_calendar(const proto::Calendar& x);

@@ -6,6 +6,7 @@
 #include "runtime/worker/attempt_runner.hpp"
 
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/task_resources.hpp"
 
 #include <utility>
@@ -36,8 +37,7 @@ std::unique_ptr<rank_state> rank_state_of(const proto::RankInfo& x) {
 
 // -- assignments --------------------------------------------------------------
 
-void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
-                            bool can_adopt) {
+void attempt_runner::assign(worker_step& step, const proto::Assignment& what) {
   auto key = to_attempt_key(what.ref());
   auto& spec = spare_spec_;
   if (!spec)
@@ -72,18 +72,20 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what,
   x.exclusive = kind->second.exclusive();
   if (x.exclusive && is_lease_lapsing_)
     awaiting_lease_.insert(key);
-  x.adoptable = can_adopt && x.is_command() && !x.exclusive
-                && !x.spec->exec().ends_with_node();
+  x.adoptable
+    = x.is_command() && !x.exclusive && !x.spec->exec().ends_with_node();
   x.owner = what.owner();
   x.may_regenerate = what.may_regenerate();
   x.fills_gap = what.fills_gap();
+  x.takes_undeclared = what.takes_undeclared();
   if (what.has_rank())
     x.rank = rank_state_of(what.rank());
   x.reusable_from
     = what.folders_from() > 0 ? what.folders_from() : what.reusable_from();
   x.unchanged_from = what.reusable_from();
   x.booked.size = size_of(*x.spec);
-  if (x.spec->timeouts().has_attempt())
+  if (x.spec->timeouts().has_attempt()
+      || !x.spec->exec().files().excludes().empty())
     x.timer = attempt_timer{limit_in(*x.spec)};
   x.slot_deadline = step.now + options_.slot_patience;
   x.checkpoints.resume_from(what.checkpoint());
@@ -250,8 +252,7 @@ void attempt_runner::start(worker_step& step, const worker_attempt& x,
   what.owner = x.owner;
   what.rank = x.rank ? x.rank->info : nullptr;
   what.is_exclusive = x.exclusive;
-  // Both came with the same format.
-  what.saves_failures = options_.limits.are_delegated();
+  what.takes_undeclared = x.takes_undeclared;
   if (options_.kinds_with_folder.contains(x.spec->kind()))
     pending_cleanups_.emplace(x.key, remains{what.launch_id});
   if (x.adoptable)
@@ -282,7 +283,6 @@ void attempt_runner::adopt(worker_step& step,
     x.owner = command.note.owner();
     x.booked = command.booked();
     x.adoptable = true;
-    restore_limit(x);
     x.may_regenerate = command.note.may_regenerate();
     x.fills_gap = command.note.fills_gap();
     if (command.note.has_rank())
@@ -297,6 +297,7 @@ void attempt_runner::adopt(worker_step& step,
     what.is_adopted = true;
     what.stop = command.stop;
     start(step, x, std::move(what));
+    restore_limit(step, x);
   }
   if (!attempts_.empty())
     step.write_log(log::level::info, "adopts {} commands", attempts_.size());
@@ -314,6 +315,7 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
   auto& spec = *out.mutable_spec();
   spec.set_kind(x.spec->kind());
   spec.set_product(x.spec->product());
+  spec.set_reuse(x.spec->reuse());
   if (x.spec->has_run_as())
     *spec.mutable_run_as() = x.spec->run_as();
   spec.set_weight(x.booked.size.slots);
@@ -327,6 +329,8 @@ proto::AttemptNote attempt_runner::note_of(const worker_attempt& x) const {
     *spec.mutable_exec()->mutable_resources() = exec.resources();
   *spec.mutable_exec()->mutable_continue_on() = x.spec->exec().continue_on();
   spec.mutable_exec()->set_stop_signal(x.spec->exec().stop_signal());
+  spec.mutable_exec()->set_nodes(x.spec->exec().nodes());
+  spec.mutable_exec()->set_mpi(runs_mpi(x.spec->exec()));
   for (auto& device : x.booked.devices)
     out.add_devices(device);
   return out;

@@ -6,7 +6,7 @@
 #include "proto/cluster.pb.h"
 #include "runtime/dispatch/prefetch.hpp"
 #include "runtime/dispatch/slot_pool.hpp"
-#include "runtime/task/attempt_table.hpp"
+#include "runtime/worker/attempt_table.hpp"
 #include "runtime/worker/kept_attempt.hpp"
 #include "runtime/worker/run_event.hpp"
 #include "runtime/worker/worker_attempt.hpp"
@@ -80,7 +80,7 @@ public:
   // -- starting attempts (attempt_runner.cpp) ---------------------------------
 
   /// Runs or refuses an attempt.
-  void assign(worker_step& step, const proto::Assignment& what, bool can_adopt);
+  void assign(worker_step& step, const proto::Assignment& what);
 
   /// Reports that an assigned attempt will not run.
   void reject(worker_step& step, const attempt_key& key,
@@ -392,11 +392,16 @@ private:
 
   static proto::TimeLimit limit_in(const proto::TaskSpec& x);
 
-  /// Gives an adopted command the limit that it had.
-  void restore_limit(worker_attempt& x) const;
+  /// Gives an adopted command the limit and the excludes that it had.
+  void restore_limit(worker_step& step, worker_attempt& x) const;
+
+  /// Changes the time limit and the excludes of an attempt.
+  /// @returns Whether they differ.
+  static bool change_limit(worker_step& step, worker_attempt& x,
+                           const proto::TimeLimit& limit);
 
   /// @returns Whether any limit differs.
-  bool change_limits(const time_limits& xs);
+  bool change_limits(worker_step& step, const time_limits& xs);
 
   /// Changes, saves and confirms limits.
   void on_limits(worker_step& step, const time_limits& xs);
@@ -449,8 +454,13 @@ private:
 
   void handle(worker_step& step, worker_attempt& x, run_ready& event);
 
+  void handle(worker_step& step, worker_attempt& x, run_in_round& event);
+
   /// If *x* is a rank, tells the leader whether it is evicted or being stopped.
   void report_rank(worker_step& step, worker_attempt& x);
+
+  /// Tells the leader of a leak in a later rank, so that rank 0 regenerates.
+  void report_leak(worker_step& step, worker_attempt& x, proto::Vital evidence);
 
   // -- checkpoints ------------------------------------------------------------
 
@@ -503,9 +513,6 @@ private:
 
   /// The changed limits that the next report confirms.
   std::map<attempt_key, proto::TimeLimit> confirmed_;
-
-  /// Whether the leader reads the offers in a hello.
-  bool leader_takes_offers_ = false;
 
   bool needs_hello_ = false;
 

@@ -4,6 +4,7 @@
 // Downloads and uploads checkpoints, and handles a new or lost connection.
 
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 
@@ -15,20 +16,16 @@ namespace coppice {
 
 void attempt_runner::on_connected(worker_step& step,
                                   const proto::Welcome& welcome) {
-  leader_takes_offers_ = welcome.takes_offers();
   for (auto& x : welcome.accepted())
-    assign(step, x, true);
+    assign(step, x);
   for (auto& ref : welcome.missing())
     drop(step, to_attempt_key(ref));
   for (auto& ref : welcome.obsolete())
     drop(step, to_attempt_key(ref));
   for (auto& ref : welcome.cancelled())
     stop(step, to_attempt_key(ref), proto::CANCEL_REQUESTED);
-  if (change_limits(welcome.limits())
-      || welcome.delegates_limits() != options_.limits.are_delegated()) {
-    options_.limits.set_are_delegated(welcome.delegates_limits());
+  if (change_limits(step, welcome.limits()))
     save_limits(step);
-  }
   // Skip some version numbers, because chunks of an earlier incarnation may
   // still be in transit.
   constexpr uint32_t gap = 1'000;
@@ -125,7 +122,7 @@ void attempt_runner::on_chunk_saved(worker_step& step, const attempt_key& key,
   if (!outcome.has_error())
     return x->checkpoints.confirm_chunk() ? end_upload(step, *x, ok())
                                           : transfer_chunk(step, *x);
-  switch (auto code = static_cast<ec>(outcome.error().code())) {
+  switch (auto code = code_of(outcome.error())) {
     case ec::fenced:
       step.write_log(log::level::warn,
                      "finds that attempt {} is no longer the current one",

@@ -3,13 +3,12 @@
 
 // What running attempts report, and how they end.
 
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/worker/attempt_runner.hpp"
-#include "runtime/worker/folder_rules.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -39,19 +38,7 @@ void mark_stopped(proto::FinishCommand::Item& end, proto::Reason why,
   out.set_exit_status(end.exit_status());
   out.set_peak_memory_bytes(end.peak_memory_bytes());
   out.set_cpu_ms(end.cpu_ms());
-  if (end.has_written())
-    out.mutable_written()->Swap(end.mutable_written());
   end = std::move(out);
-}
-
-/// Returns *x* without the outputs, which only rank 0 stores.
-std::shared_ptr<proto::TaskSpec> without_outputs(proto::TaskSpec x) {
-  if (has_files(x.exec())) {
-    x.mutable_exec()->mutable_files()->clear_outputs();
-    x.mutable_exec()->mutable_files()->add_resume(
-      "."); // It still has a work folder.
-  }
-  return std::make_shared<proto::TaskSpec>(std::move(x));
 }
 
 void note_fatal_warning(const attempt_timer& timer,
@@ -89,7 +76,9 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   if (event.taken_over && !x.taken_over)
     x.taken_over = std::move(event.taken_over);
   options_.folders.erase(x.key.task);
-  table_.started(x.key, event.at_ms, x.checkpoints.resumed_bytes());
+  // A takeover is no start from scratch, and reads no checkpoint.
+  table_.started(x.key, event.at_ms,
+                 x.taken_over ? 0 : x.checkpoints.resumed_bytes());
   step.add(worker_actions::schedule_flush{});
 }
 
@@ -147,8 +136,9 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
 }
 
 void attempt_runner::handle(worker_step& step, worker_attempt& x,
-                            run_succeeded&) {
+                            run_succeeded& event) {
   x.enter(attempt_phase::storing);
+  x.has_uploads = event.has_uploads;
   run_exited exited;
   handle(step, x, exited);
   // Cancel a pending move: running the task again would waste its success.
@@ -185,6 +175,8 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
                             run_near_memory_limit& event) {
   if (!x.may_regenerate)
     return;
+  if (x.is_later_rank())
+    return report_leak(step, x, std::move(event.evidence));
   proto::RegenerationRow why;
   why.set_cause(proto::WEAR);
   *why.add_evidence() = std::move(event.evidence);
@@ -206,6 +198,9 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
     run_unsaved skipped{"the attempt was stopped before it was stored"};
     handle(step, x, skipped);
   }
+  if (event.is_warned && !x.stop)
+    x.stop = attempt_stop{proto::ATTEMPT_TIMEOUT};
+  x.has_left_files = event.has_left_files;
   finish(step, x, std::move(event.end));
   fill_slots(step);
 }
@@ -215,7 +210,7 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
 void attempt_runner::free_slot_early(worker_step& step, worker_attempt& x) {
   auto is_storing
     = [](auto& y) { return y.second.phase() == attempt_phase::storing; };
-  if (!x.adoptable || x.spec->exec().files().outputs().empty()
+  if (!x.adoptable || !x.has_uploads
       || (!x.awaits_store
           && std::ranges::count_if(attempts_, is_storing)
                > max_storing_per_slot * options_.slots))
@@ -269,9 +264,11 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
     *end.mutable_regeneration() = *x.regeneration;
   if (auto left = pending_cleanups_.find(x.key);
       left != pending_cleanups_.end()) {
-    left->second.has_succeeded = end.outcome() == proto::SUCCEEDED;
-    if (may_keep_folder(*x.spec, step.now - x.got_slot_at))
-      left->second.spec = x.is_later_rank() ? without_outputs(*x.spec) : x.spec;
+    // Another rank may fail yet, and the next attempt then needs this folder.
+    left->second.has_succeeded = end.outcome() == proto::SUCCEEDED
+                                 && !(x.rank && x.folder != folder_use::none);
+    if (x.has_left_files && x.is_command() && x.spec->exec().folder().empty())
+      left->second.spec = x.spec;
   }
   auto is_returned = is_move(x.stop_reason()) && x.is_waiting_to_run();
   auto has_run
@@ -284,6 +281,12 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
     recent_ends_.try_emplace(x.key.task.product, true).first->second
       &= held <= prefetch::short_time;
   }
+  // An end may wait for its report, so it keeps the time of the exit (modulo
+  // 2^32), and `manager_session` turns that into the age.
+  if (x.rank && x.rank->exited_at && x.rank->info->shares_files())
+    end.set_exit_age_ms(static_cast<uint32_t>(
+      step.wall_ms
+      - (step.now - *x.rank->exited_at) / std::chrono::milliseconds{1}));
   end.set_resumed_bytes(x.checkpoints.resumed_bytes());
   if (x.taken_over)
     *end.mutable_taken_over() = *x.taken_over;
@@ -297,6 +300,8 @@ void attempt_runner::report_end(worker_step& step, const worker_attempt& x,
 
 void attempt_runner::erase(worker_step& step, worker_attempt& x) {
   auto key = x.key;
+  if (x.released_launch_id != 0)
+    step.add(worker_actions::release_attempts{{}, {}, {x.released_launch_id}});
   if (x.dropped)
     release(step, {key});
   return_slot(step, x);
@@ -339,6 +344,8 @@ void attempt_runner::release(worker_step& step,
       out.specs.emplace(key, std::move(x.spec));
     if (x.launch_id != 0)
       out.launch_ids.push_back(x.launch_id);
+    if (auto* abandoned = find(key))
+      abandoned->released_launch_id = x.launch_id;
   }
   if (!out.succeeded.empty() || !out.others.empty())
     step.add(std::move(out));

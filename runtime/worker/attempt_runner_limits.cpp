@@ -1,39 +1,55 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// How a worker enforces the time limits of commands.
+// How a worker enforces the time limits of commands, and follows changes of
+// them and of the excludes.
 
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/worker/attempt_runner.hpp"
+#include "runtime/worker/folder_rules.hpp"
 
 #include <algorithm>
 
 namespace coppice {
 
 proto::TimeLimit attempt_runner::limit_in(const proto::TaskSpec& x) {
-  return time_limit_of(effective_clocks(x, {}));
+  auto out = time_limit_of(effective_clocks(x, {}));
+  *out.mutable_files()->mutable_excludes() = x.exec().files().excludes();
+  return out;
 }
 
-void attempt_runner::restore_limit(worker_attempt& x) const {
+void attempt_runner::restore_limit(worker_step& step, worker_attempt& x) const {
   x.timer = attempt_timer{limit_in(*x.spec)};
   // A takeover saves the limit first, so the saved number may be higher.
   for (auto& saved : options_.limits.items())
     if (auto key = to_attempt_key(saved.ref());
         key.task == x.key.task && key.attempt >= x.key.attempt)
-      x.timer.change(saved);
+      change_limit(step, x, saved);
 }
 
-bool attempt_runner::change_limits(const time_limits& xs) {
+bool attempt_runner::change_limit(worker_step& step, worker_attempt& x,
+                                  const proto::TimeLimit& limit) {
+  if (!x.timer.change(limit))
+    return false;
+  if (auto& files = x.timer.limit().files(); !std::ranges::equal(
+        files.excludes(), x.spec->exec().files().excludes())) {
+    x.spec = with_excludes(*x.spec, files);
+    step.add(worker_actions::change_excludes{x.key, files});
+  }
+  return true;
+}
+
+bool attempt_runner::change_limits(worker_step& step, const time_limits& xs) {
   auto differs = false;
   for (auto& limit : xs)
     if (auto* x = find(to_attempt_key(limit.ref())); x && !x->stop)
-      differs |= x->timer.change(limit);
+      differs |= change_limit(step, *x, limit);
   return differs;
 }
 
 void attempt_runner::on_limits(worker_step& step, const time_limits& xs) {
-  if (change_limits(xs))
+  if (change_limits(step, xs))
     save_limits(step);
   // The leader repeats a limit that has overtaken its assignment.
   for (auto& limit : xs)
@@ -53,8 +69,6 @@ void attempt_runner::save_limits(worker_step& step) {
 }
 
 void attempt_runner::enforce_limits(worker_step& step) {
-  if (!options_.limits.are_delegated())
-    return;
   for (auto& [key, x] : attempts_) {
     using action = attempt_timer::action;
     auto due = x.is_working() ? x.timer.poll(step.now) : action::none;
@@ -94,8 +108,10 @@ attempt_runner::running_since(uint64_t& version) const {
   return running_report{std::move(*attempts), options_.term_grace};
 }
 
-void attempt_runner::handle(worker_step&, worker_attempt& x, run_exited&) {
+void attempt_runner::handle(worker_step& step, worker_attempt& x, run_exited&) {
   x.timer.finish();
+  if (x.rank)
+    x.rank->exited_at = step.now;
   if (x.stop_reason() == proto::ATTEMPT_TIMEOUT)
     x.stop.reset();
 }

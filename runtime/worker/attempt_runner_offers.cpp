@@ -47,7 +47,7 @@ void attempt_runner::add_offers(proto::Hello& x) {
 }
 
 void attempt_runner::on_lease_lost(worker_step& step, const attempt_key& key) {
-  if (!has_offer(key) || !leader_takes_offers_)
+  if (!has_offer(key))
     return drop(step, key);
   auto* x = find(key);
   // A success is still reported, because it counts if the task is waiting.
@@ -101,6 +101,10 @@ bool attempt_runner::take_over(worker_step& step, const attempt_key& key,
 void attempt_runner::take_over_command(worker_step& step, worker_attempt& x,
                                        const attempt_key& key,
                                        const proto::TaskSpec& spec) {
+  // The assignment is newer than any order for the earlier attempt.
+  auto limit = limit_in(spec);
+  limit.set_change(x.timer.limit().change());
+  change_limit(step, x, limit);
   table_.renumber(x.key, key);
   if (!x.taken_over)
     x.taken_over.emplace().set_attempt(x.key.attempt);
@@ -111,10 +115,6 @@ void attempt_runner::take_over_command(worker_step& step, worker_attempt& x,
   attempts_.insert(std::move(entry));
   x.was_offered = false;
   x.got_slot_at = step.now;
-  // The assignment is newer than any order for the earlier attempt.
-  auto limit = limit_in(spec);
-  limit.set_change(x.timer.limit().change());
-  x.timer.change(limit);
   if (x.timer.is_changed())
     save_limits(step);
   x.checkpoints.renumber(key);

@@ -3,11 +3,13 @@
 
 // What the ranks of gangs tell their leader, and how they follow its orders.
 
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 
 #include <algorithm>
+#include <string>
 #include <utility>
 
 namespace coppice {
@@ -18,8 +20,22 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
     return;
   x.rank->report.set_host(std::move(event.host));
   x.rank->report.set_port(event.port);
+  x.rank->report.set_host_name(std::move(event.host_name));
   table_.report_rank(x.key, x.rank->report);
   step.add(worker_actions::schedule_flush{});
+}
+
+void attempt_runner::handle(worker_step& step, worker_attempt& x,
+                            run_in_round& event) {
+  *x.rank->report.mutable_round() = event.round;
+  table_.report_rank(x.key, x.rank->report);
+  step.add(worker_actions::schedule_flush{});
+  if (x.is_later_rank() || !event.round.is_new())
+    return;
+  x.checkpoints.continue_after(1); // For `has_saved`.
+  table_.checkpoint_refused(x.key, "");
+  if (auto due = x.evictions.due_when_named(); !x.delays_drain)
+    stop_evicted(step, x, due ? due : x.evictions.due_when_durable());
 }
 
 void attempt_runner::report_rank(worker_step& step, worker_attempt& x) {
@@ -38,17 +54,33 @@ void attempt_runner::report_rank(worker_step& step, worker_attempt& x) {
   step.add(worker_actions::schedule_flush{});
 }
 
+void attempt_runner::report_leak(worker_step& step, worker_attempt& x,
+                                 proto::Vital evidence) {
+  *evidence.mutable_name()
+    += " of rank " + std::to_string(x.rank->info->number());
+  *x.rank->report.mutable_leak() = std::move(evidence);
+  table_.report_rank(x.key, x.rank->report);
+  step.add(worker_actions::schedule_flush{});
+}
+
 void attempt_runner::on_rank_order(worker_step& step,
                                    const proto::RankOrder& order) {
   auto* x = find(to_attempt_key(order.ref()));
+  if (x && x->rank && x->was_started() && order.has_round())
+    return step.add(worker_actions::order_rank{x->key, order});
   if (!x || !x->rank || !x->is_working())
     return;
-  if (order.has_save() && !x->is_later_rank())
+  if (run_near_memory_limit leak{order.leak()}; order.has_leak())
+    handle(step, *x, leak);
+  else if (order.has_save() && !x->is_later_rank())
     save_for_rank(step, *x, order.save());
+  else if (order.finish() && x->phase() == attempt_phase::running
+           && runs_mpi(x->spec->exec()))
+    step.add(worker_actions::warn_run{x->key, std::to_string(finish_signal)});
   else if (x->phase() == attempt_phase::preparing
            && std::cmp_equal(order.launch().hosts_size(),
                              x->rank->info->nodes()))
-    step.add(worker_actions::launch_rank{x->key, order.launch()});
+    step.add(worker_actions::order_rank{x->key, order});
 }
 
 void attempt_runner::save_for_rank(worker_step& step, worker_attempt& x,

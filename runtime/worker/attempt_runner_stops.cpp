@@ -54,8 +54,9 @@ void attempt_runner::on_stop_orders(worker_step& step,
 void attempt_runner::stop(worker_step& step, const attempt_key& key,
                           proto::Reason why) {
   auto* x = find(key);
-  // The gang needs to know why the rank was stopped in the first place.
-  if (x && x->stop && why == proto::RANK_STOPPED)
+  // The gang needs to know why the rank has ended in the first place.
+  if (x && (x->stop || (x->rank && x->rank->exited_at))
+      && why == proto::RANK_STOPPED)
     return;
   if (x)
     stop(step, *x, why);

@@ -13,7 +13,11 @@ bool attempt_timer::change(const proto::TimeLimit& x) {
   auto differs = x.limit_ms() != limit_.limit_ms()
                  || x.warn_after_ms() != limit_.warn_after_ms()
                  || x.warn_signal() != limit_.warn_signal();
-  limit_ = x;
+  auto old = std::exchange(limit_, x);
+  if (!x.has_files() && old.has_files())
+    limit_.mutable_files()->Swap(old.mutable_files());
+  else if (!std::ranges::equal(x.files().excludes(), old.files().excludes()))
+    differs = true;
   is_changed_ = is_changed_ || differs;
   return differs;
 }

@@ -4,6 +4,7 @@
 #include "runtime/worker/checkpoint_transfers.hpp"
 
 #include "runtime/invariant.hpp"
+#include "runtime/refusal.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -20,12 +21,8 @@ void checkpoint_transfers::resume_from(const proto::CheckpointHead& head) {
 result<> checkpoint_transfers::begin_download() {
   if (!head_)
     return ok();
-  if (head_->tree().empty()) {
-    auto download = checkpoint_download::start(*head_);
-    if (!download)
-      return download.error();
-    transfer_ = std::move(download.value());
-  }
+  if (head_->tree().empty())
+    transfer_ = COPPICE_TRY(checkpoint_download::start(*head_));
   resumed_bytes_ = static_cast<int64_t>(head_->size());
   return ok();
 }
@@ -46,8 +43,7 @@ result<> checkpoint_transfers::add_chunk(const proto::CheckpointChunk& chunk) {
   is_in_flight_ = false;
   result<> outcome = ok();
   if (chunk.has_error())
-    outcome
-      = error{static_cast<ec>(chunk.error().code()), chunk.error().message()};
+    outcome = to_error(chunk.error());
   else
     outcome = download.add(chunk.data());
   if (outcome && !download.complete())

@@ -5,7 +5,7 @@
 
 #include "proto/cluster.pb.h"
 #include "runtime/error.hpp"
-#include "runtime/task/checkpoint_transfer.hpp"
+#include "runtime/worker/checkpoint_transfer.hpp"
 #include "runtime/worker/run_event.hpp"
 
 #include <cstdint>

@@ -5,8 +5,9 @@
 
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/spec/task_resources.hpp"
-#include "runtime/task/memory_rules.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
+#include "runtime/usage/memory_rules.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -31,13 +32,6 @@ proto::FinishCommand::Item ran_out_of_ram(const proto::CommandExited& x,
   return end;
 }
 
-std::string leftover_names(const proto::CommandExited& x) {
-  std::string out;
-  for (auto& name : x.left_behind())
-    out += (out.empty() ? "" : ", ") + name;
-  return clean_utf8(out, 1'024);
-}
-
 } // namespace
 
 proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
@@ -56,12 +50,6 @@ proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
     end.set_exit_status(128 + x.signal());
   } else if (x.code() == 0) {
     end = succeeded("");
-    if (!x.left_behind().empty() && !exec.files().outputs().empty())
-      end.set_warning(
-        "its outputs may be incomplete, because processes that "
-        "the command left behind were stopped: "
-        + leftover_names(x)
-        + "; let it wait for them, or set COPPICE_BACKGROUND=wait");
   } else {
     auto number = std::to_string(x.code());
     end = failed("exit_" + number,
@@ -82,6 +70,27 @@ proto::FinishCommand::Item end_of_command(const proto::CommandExited& x,
 proto::FinishCommand::Item end_of_command(const proto::CommandNotStarted& x) {
   return x.lacks_resources() ? refused_by_node(x.reason())
                              : failed("cannot_start", x.reason());
+}
+
+std::string leftover_names(const proto::CommandExited& x) {
+  auto out = join(x.left_behind(), ", ");
+  return out.empty() ? "unknown processes" : clean_utf8(out, 1'024);
+}
+
+bool accepts_stopped_writers(const proto::ExecPayload& x) {
+  auto found = x.env().find(background_variable);
+  return found != x.env().end() && found->second == "stop";
+}
+
+proto::FinishCommand::Item end_of_stopped_writers(const std::string& names) {
+  auto end = failed(
+    "bad_output",
+    "leftover processes were stopped while writing its outputs; wait for "
+    "them, or set COPPICE_BACKGROUND=wait; 'coppice retry ID --env "
+    "COPPICE_BACKGROUND=stop' accepts the outputs; stopped: "
+      + names);
+  end.set_has_unsaved_work(true);
+  return end;
 }
 
 std::vector<std::string> describe_leftovers(const proto::CommandExited& x) {

@@ -26,7 +26,8 @@ enum class command_job : uint8_t {
   fetch_inputs,
   /// Reads the files that the command has named as its checkpoint.
   read_checkpoint,
-  /// Puts a named checkpoint into the file store, because it is large.
+  /// Puts a named checkpoint into the file store, because it is large or
+  /// includes the working folder.
   store_checkpoint,
   /// Copies the restart files of a running command.
   copy_running,
@@ -70,6 +71,11 @@ struct begin_job {
 /// Makes the current job fail soon. Its end is still reported.
 struct cancel_job {};
 
+/// Suspends the process of a rank for a few seconds, or lets it continue.
+struct pause {
+  bool is_paused;
+};
+
 /// Checks whether the restart files fit into the file store.
 struct check_fit {};
 
@@ -107,9 +113,10 @@ struct emit {
 using command_action
   = std::variant<command_actions::launch, command_actions::report_ready,
                  command_actions::stop_process, command_actions::begin_job,
-                 command_actions::cancel_job, command_actions::check_fit,
-                 command_actions::poll_files, command_actions::write_record,
-                 command_actions::remove_record, command_actions::write_request,
+                 command_actions::cancel_job, command_actions::pause,
+                 command_actions::check_fit, command_actions::poll_files,
+                 command_actions::write_record, command_actions::remove_record,
+                 command_actions::write_request,
                  command_actions::remove_request, command_actions::write_note,
                  command_actions::set_timer, command_actions::emit>;
 

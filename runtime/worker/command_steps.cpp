@@ -21,26 +21,26 @@
 namespace coppice {
 
 command_steps::command_steps(const worker_actions::start_run& start,
-                             bool holds_exits)
+                             bool holds_exits, bool has_store)
   : spec_(start.spec),
     holds_exits_(holds_exits),
     is_adopted_(start.is_adopted),
     is_rank_(start.rank != nullptr),
     is_later_rank_(start.rank && start.rank->number() > 0),
+    shares_files_(start.rank && start.rank->shares_files()),
     has_previous_folder_(start.previous > 0 && has_files(spec_->exec())),
-    saves_failures_(start.saves_failures),
     has_stored_checkpoint_(!start.checkpoints.empty()
                            && !start.checkpoints[0].tree().empty()),
     stop_(start.stop) {
-  if (is_adopted_ && start.note)
+  if (is_adopted_ && start.note) {
     origin_ = origin_of_adopted(*start.note);
-  else if (!start.is_exclusive && !is_rank_)
-    origin_.record = first_record_of(*spec_);
-  if (start.checkpoints.empty() || is_later_rank_)
     return;
-  origin_.record.set_has_resumed(true);
-  *origin_.record.mutable_missing_outputs()
-    = outputs_missing_in(start.checkpoints[0].info(), spec_->exec().files());
+  }
+  auto& record = origin_.record = first_record_of(*spec_);
+  if (start.is_exclusive || (is_rank_ && !shares_files_))
+    record.clear_work_id();
+  if (has_store && (shares_files_ || !is_later_rank_))
+    choose_what_is_kept(*spec_, start.takes_undeclared, record);
 }
 
 void command_steps::enter(command_phase next) {
@@ -53,7 +53,7 @@ void command_steps::enter(command_phase next) {
 void command_steps::on_start(command_step& step) {
   auto& exec = spec_->exec();
   if (is_adopted_) {
-    if (resumes(exec) && !is_later_rank_)
+    if (resumes(exec) && (shares_files_ || !is_later_rank_))
       copies_.emplace(resume_period(exec), false,
                       !exec.files().has_resume_every());
     // The evictions of an earlier incarnation have ended with it.
@@ -110,6 +110,7 @@ void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
   if (phase_ == command_phase::ready)
     return on_not_started(step, refused_by_node("it was stopped"));
   end_write_wait(step);
+  drop_round(step);
   is_killed_ = is_killed_ || grace.count() == 0;
   if (must_cancel_job())
     cancel_job(step);
@@ -128,6 +129,9 @@ void command_steps::on_checkpoint_request(command_step& step,
   } else if (resumes(spec_->exec())) {
     step.emit(run_may_stop{});
   } else {
+    // A checkpoint that has had to wait is too old for a move.
+    if (unread_ != checkpoint_source::none && delays_checkpoint(step.now))
+      unread_ = checkpoint_source::replay;
     is_checkpoint_wanted_ = true;
     step.add(command_actions::write_request{});
   }
@@ -140,9 +144,11 @@ void command_steps::on_request_withdrawn(command_step& step) {
   step.add(command_actions::remove_request{});
 }
 
-void command_steps::add_warning(command_step& step, const std::string& text) {
-  if (record_warning(text, *origin_.record.mutable_warnings()))
-    step.add(command_actions::write_note{"warning: " + text});
+void command_steps::on_excludes_changed(command_step& step) {
+  // The excluded files may be what has made saves rare.
+  budget_ = {};
+  if (copies_)
+    copies_->forget_pauses(step.now);
 }
 
 // -- the process --------------------------------------------------------------
@@ -152,7 +158,9 @@ void command_steps::on_started(command_step& step, int64_t at_ms,
   enter(command_phase::running);
   if (copies_)
     copies_->start(step.now, is_adopted_);
-  if (copies_ && !saves_when_stopped(*spec_)) {
+  started_at_ = step.now;
+  is_warned_ = warned_after_ms > 0;
+  if (copies_ && resume_period(spec_->exec()).count() > 0) {
     auto age_ms = is_adopted_ ? std::max<int64_t>(step.wall_ms - at_ms, 0) : 0;
     writes_.emplace(step.now - std::chrono::milliseconds{age_ms});
     poll_at_ = step.now;
@@ -172,6 +180,8 @@ void command_steps::on_not_started(command_step& step, attempt_end end) {
 void command_steps::on_checkpoint_named(command_step& step, bool is_replay) {
   if (is_later_rank_)
     return;
+  if (stores_parts())
+    return name_for_gang(step, is_replay);
   unread_ = is_replay ? checkpoint_source::replay : checkpoint_source::command;
   advance(step);
 }
@@ -188,8 +198,13 @@ void command_steps::on_tick(command_step& step) {
   // A node that stops may ask for a checkpoint before it hears of the exit.
   if (held_exit_ && step.now >= held_exit_->held_until)
     return release_exit(step, is_stopped() || is_checkpoint_wanted_);
+  if (step.now >= round_deadline_)
+    drop_round(step, error{ec::deadline_exceeded,
+                           "not all ranks could be paused in time"});
   if (copies_ && phase_ <= command_phase::running && !is_stopped())
     check_restart_timers(step);
+  if (unread_ != checkpoint_source::none)
+    advance(step);
 }
 
 std::string command_steps::describe_overdue(time_point now) const {
@@ -224,6 +239,7 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   end_ = end_of_command(exit.how, exec);
   enter(command_phase::last_checkpoint);
   end_write_wait(step);
+  drop_round(step);
   // Either the command itself was killed, or a process that it waited for.
   if (exit.saw_oom_kill && end_.exit_status() == 128 + SIGKILL)
     end_.set_out_of_memory(true);
@@ -238,35 +254,48 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     stop_ = proto::REASON_UNSPECIFIED;
     is_killed_ = false;
   }
-  if (end_.outcome() == proto::SUCCEEDED && exit.how.is_unstopped()
-      && !is_killed_ && (!is_stopped() || is_move(stop_))) {
+  // Many programs save and exit when they are warned, some of them with 0.
+  is_warned_ = is_warned_ && copies_ && !exit.how.stopped()
+               && !end_.out_of_memory() && filled_disk_message_.empty()
+               && end_.reason() != proto::CONTINUED;
+  if (is_warned_) {
+    stop_ = is_stopped() ? stop_ : proto::ATTEMPT_TIMEOUT;
+  } else if (end_.outcome() == proto::SUCCEEDED && exit.how.is_unstopped()
+             && !is_killed_ && (!is_stopped() || is_move(stop_))) {
     stop_ = proto::REASON_UNSPECIFIED;
-    step.emit(run_succeeded{});
+    step.emit(run_succeeded{has_uploads()});
   } else if (!is_stopped()) {
     step.emit(run_exited{});
   }
-  if (is_success() && !is_later_rank_)
-    add_folder_warnings(record(), end_);
-  if (!end_.warning().empty())
-    step.add(command_actions::write_note{"warning: " + end_.warning()});
+  if (is_success() && exit.how.has_stopped_writers())
+    origin_.record.set_stopped_writers(leftover_names(exit.how));
   if (copies_)
     plan_last_copy(step, exit.how);
   else if (!is_success())
     keep_for_change(step, exit.how);
-  if (is_success() && !is_later_rank_)
+  if (stores_parts())
+    plan_last_part(step);
+  if (is_success() && (shares_files_ || !is_later_rank_))
     plan_outputs(step);
   if (job_ != command_job::none && job_ != command_job::read_checkpoint) {
     // No attempt will need the checkpoint, unless the outputs fail.
-    if (is_success() && (last_job_ == command_job::none || copies_))
+    if (is_success() && !is_later_rank_
+        && (exec.files().outputs().empty() || copies_))
       cancel_job(step);
     step.emit(run_transfers{"storing its checkpoint", true});
   }
   advance(step);
 }
 
+bool command_steps::has_uploads() const {
+  return !spec_->exec().files().outputs().empty()
+         || (has_left_files_
+             && record().undeclared() != proto::FolderRecord::KEPT);
+}
+
 void command_steps::plan_outputs(command_step& step) {
   auto& files = spec_->exec().files();
-  if (!files.outputs().empty() || has_readonly_inputs(files))
+  if (has_uploads() || has_readonly_inputs(files))
     last_job_ = command_job::store_outputs;
   if (files.outputs().empty() || record().work_id() == 0)
     return;

@@ -57,10 +57,15 @@ public:
   /// Length of the phase `exit_held`.
   static constexpr std::chrono::milliseconds exit_hold{500};
 
+  /// Time for all ranks to pause. It is shorter than the action `pause`.
+  static constexpr std::chrono::seconds round_timeout{4};
+
   // -- constructors, destructors, and assignment operators --------------------
 
   /// @param holds_exits Whether there is a phase `exit_held`.
-  command_steps(const worker_actions::start_run& start, bool holds_exits);
+  /// @param has_store Whether the command can use the file store.
+  command_steps(const worker_actions::start_run& start, bool holds_exits,
+                bool has_store = true);
 
   // -- orders of the EXECUTOR -------------------------------------------------
 
@@ -71,6 +76,8 @@ public:
   /// All ranks of its gang are ready.
   /// @returns Whether the command is launched as a result.
   bool on_gang_ready(command_step& step);
+
+  void on_round_order(command_step& step, const proto::CopyRound& order);
 
   void on_stop(command_step& step, std::chrono::milliseconds grace,
                proto::Reason why);
@@ -87,8 +94,12 @@ public:
   /// Notes in the output that a checkpoint was not saved.
   void on_checkpoint_refused(command_step& step, const std::string& why);
 
-  /// Adds a warning to the output, and to the result of the task.
-  void add_warning(command_step& step, const std::string& text);
+  void on_excludes_changed(command_step& step);
+
+  /// The command gets the signal that announces its time limit.
+  void on_warning() {
+    is_warned_ = is_warned_ || phase_ == command_phase::running;
+  }
 
   // -- the process ------------------------------------------------------------
 
@@ -111,6 +122,11 @@ public:
   /// short.
   void on_disk_full() {
     is_disk_full_ = true;
+  }
+
+  /// The working folder is empty at the exit of the process.
+  void on_folder_empty() {
+    has_left_files_ = false;
   }
 
   /// Kills the process, because it is filling the disk. That is a failure.
@@ -149,17 +165,24 @@ public:
 
   /// Handles the end of `store_checkpoint`, or of a copy.
   /// @param tree Absent if there was nothing new.
-  /// @param omits_outputs The outputs could not be stored with the restart
-  /// files.
+  /// @param is_postponed The command had begun to write its restart files.
   void on_checkpoint_stored(command_step& step,
                             std::optional<proto::StoredTree> tree,
                             const std::optional<error>& failure,
-                            bool omits_outputs = false);
+                            bool is_postponed = false);
+
+  /// Replaces `on_checkpoint_stored` if the command `stores_parts`.
+  /// @param outcome Has no number. Its step is STORED, DONE or GIVEN_UP.
+  void on_part_stored(command_step& step, proto::CopyRound outcome);
 
   /// @param failure Set if storing failed; it then replaces the command's
   ///                success.
   void on_outputs_stored(command_step& step,
                          std::optional<attempt_end> failure);
+
+  /// Replaces `on_outputs_stored` for a command without declared outputs.
+  /// @param has_left_files It has written files that were not stored.
+  void on_undeclared_stored(command_step& step, bool has_left_files);
 
   /// Handles the result of the action `check_fit`.
   /// @param may_pass Whether *failure* is transient, so that the check is
@@ -189,6 +212,11 @@ public:
     return stop_ != proto::REASON_UNSPECIFIED;
   }
 
+  /// Returns whether the process has succeeded, and no stop has undone that.
+  bool is_success() const {
+    return has_end() && end_.outcome() == proto::SUCCEEDED && !is_stopped();
+  }
+
   const command_origin& origin() const {
     return origin_;
   }
@@ -199,6 +227,25 @@ public:
 
   bool has_unsaved_work() const {
     return folder_ == folder_use::unsaved_work;
+  }
+
+  /// See `run_ended`.
+  bool has_left_files() const {
+    return has_left_files_;
+  }
+
+  /// Returns whether its checkpoints are parts of those of its gang.
+  bool stores_parts() const;
+
+  /// Returns the round and the ending of the part that the current job stores.
+  proto::RankPart part() const;
+
+  /// Returns whether nothing shows yet that its gang saves checkpoints.
+  bool is_part_optional() const;
+
+  /// Returns whether a command that has ended has done so without being killed.
+  bool is_orderly() const {
+    return is_orderly_;
   }
 
   /// Returns a warning if the periodic copy of the restart files is overdue;
@@ -231,6 +278,9 @@ private:
   /// Decides what the exit means, and what is left to store.
   void accept_exit(command_step& step, const process_exit& exit);
 
+  /// Returns whether a success may have outputs to store.
+  bool has_uploads() const;
+
   /// Plans to store the outputs of a command that has succeeded.
   void plan_outputs(command_step& step);
 
@@ -260,10 +310,39 @@ private:
 
   void end_write_wait(command_step& step);
 
+  // -- ranks (command_steps_ranks.cpp) ----------------------------------------
+
+  bool is_in_round() const {
+    return round_.step() != proto::CopyRound::IDLE
+           && round_.step() < proto::CopyRound::DONE;
+  }
+
+  /// Makes rank 0 ask for a round, unless one is under way.
+  void want_round(command_step& step);
+
+  void enter_round(command_step& step, proto::CopyRound::Step next);
+
+  /// Leaves the round, or only the step COPYING; see `on_part_stored`.
+  void end_round(command_step& step, proto::CopyRound outcome);
+
+  /// Gives up a round in which the copy has not begun.
+  void drop_round(command_step& step, const std::optional<error>& why = {});
+
+  /// Handles a checkpoint that rank 0 has named.
+  void name_for_gang(command_step& step, bool is_replay);
+
+  /// Plans to store the folder that a rank has left, unless `plan_last_copy`
+  /// decides that.
+  void plan_last_part(command_step& step);
+
   // -- jobs -------------------------------------------------------------------
 
   /// Unless a job runs, begins the next one or ends the attempt.
   void advance(command_step& step);
+
+  /// Returns whether the next named checkpoint must wait, so that snapshots do
+  /// not cost too much.
+  bool delays_checkpoint(time_point now) const;
 
   void begin_job(command_step& step, command_job job);
 
@@ -278,11 +357,6 @@ private:
   /// EXECUTOR, which may then withdraw an eviction.
   void report_unsaved(command_step& step, const std::string& why);
 
-  /// Returns whether the process has succeeded, and no stop has undone that.
-  bool is_success() const {
-    return has_end() && end_.outcome() == proto::SUCCEEDED && !is_stopped();
-  }
-
   // -- member variables -------------------------------------------------------
 
   spec_ptr spec_;
@@ -294,13 +368,20 @@ private:
   bool is_adopted_;
   bool is_rank_;
 
-  /// A rank other than rank 0 stores neither checkpoints nor outputs.
   bool is_later_rank_;
 
-  bool has_previous_folder_;
+  /// See `RankInfo`. Without it, only rank 0 stores checkpoints and outputs.
+  bool shares_files_;
 
-  /// The restart files are saved if the command fails by itself.
-  bool saves_failures_;
+  /// The last round of copies that this rank has joined, and when to give it up
+  /// unless the copy has begun.
+  proto::CopyRound round_;
+  time_point round_deadline_ = time_point::max();
+
+  /// The job `copy_stopped` must precede `last_job_`.
+  bool owes_last_part_ = false;
+
+  bool has_previous_folder_;
 
   /// The command resumes from a checkpoint in the file store.
   bool has_stored_checkpoint_;
@@ -312,6 +393,11 @@ private:
   /// The process has ended without being killed.
   bool is_orderly_ = false;
   bool is_disk_full_ = false;
+
+  /// The command has had the signal that announces its time limit.
+  bool is_warned_ = false;
+
+  bool has_left_files_ = true;
 
   /// Set if the process was killed for filling the disk.
   std::string filled_disk_message_;
@@ -329,6 +415,15 @@ private:
   /// that the current job reads or stores.
   checkpoint_source unread_ = checkpoint_source::none;
   checkpoint_source job_checkpoint_source_ = checkpoint_source::none;
+
+  /// Limit how often the folder is scanned and uploaded for a named checkpoint.
+  snapshot_budget budget_;
+  time_point next_upload_at_;
+
+  /// When the process started, and when the current read or pause began.
+  time_point started_at_;
+  time_point busy_since_;
+  bool is_paused_ = false;
 
   /// The newest checkpoint was given up, because the command had ended by
   /// itself or was killed.

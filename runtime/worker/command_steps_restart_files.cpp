@@ -40,8 +40,13 @@ void command_steps::check_restart_timers(command_step& step) {
     poll_at_ = time_point::max();
     step.add(command_actions::poll_files{});
   }
-  if (job_ == command_job::none && copies_->is_due(step.now))
+  if (job_ != command_job::none || !copies_->is_due(step.now)
+      || (writes_ && writes_->is_in_write(step.now)))
+    return;
+  if (!shares_files_)
     begin_job(step, command_job::copy_running);
+  else if (!is_later_rank_)
+    want_round(step);
 }
 
 void command_steps::on_files_polled(command_step& step,
@@ -76,7 +81,7 @@ void command_steps::on_renumbered(command_step& step) {
 // -- drains -------------------------------------------------------------------
 
 bool command_steps::begin_write_wait(command_step& step, time_point limit) {
-  auto may_wait = writes_ && limit > step.now
+  auto may_wait = writes_ && !saves_when_stopped(*spec_) && limit > step.now
                   && phase_ == command_phase::running && !is_stopped();
   auto end = may_wait ? writes_->end_of_wait(step.now, limit) : step.now;
   if (end <= step.now) {
@@ -129,8 +134,12 @@ void command_steps::plan_last_copy(command_step& step,
 
 void command_steps::plan_failure_copy(command_step& step,
                                       const proto::CommandExited& how) {
-  keep_for_change(step, how);
-  if (saves_failures_ && !is_disk_full_)
+  // A rank may have failed only because another one was stopped.
+  if (shares_files_ && !is_disk_full_ && how.outlived_by() == 0)
+    leave_folder(step, folder_use::unsaved_work);
+  else
+    keep_for_change(step, how);
+  if (!is_disk_full_)
     last_job_ = command_job::copy_failed;
   else
     has_skipped_checkpoint_ = true;

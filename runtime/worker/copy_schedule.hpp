@@ -5,11 +5,27 @@
 
 #include "runtime/error.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <optional>
 #include <string>
+#include <utility>
 
 namespace coppice {
+
+/// Limits the snapshots that a command asks for to 1 % of its running time, of
+/// which five seconds can be saved up.
+struct snapshot_budget {
+  using time_point = std::chrono::steady_clock::time_point;
+
+  void charge(time_point now, time_point::duration took) {
+    allowed_at
+      = std::max(allowed_at, now - 100 * std::chrono::seconds{5}) + 100 * took;
+  }
+
+  /// The earliest time for the next snapshot.
+  time_point allowed_at = time_point::min();
+};
 
 /// Schedules the copies of a running command's restart files (`--resume`), and
 /// remembers the outcome of the last copy.
@@ -38,6 +54,17 @@ public:
   /// Records the end of a copy.
   /// @param is_new Whether it has made a new checkpoint.
   void record(time_point now, bool is_new, const std::optional<error>& failure);
+
+  /// Records that a copy was not made, because the command had begun a write.
+  void postpone(time_point until) {
+    due_at_ = until;
+  }
+
+  /// Returns to the shortest period.
+  void forget_pauses(time_point now) {
+    if (std::exchange(period_, min_period_) > min_period_)
+      due_at_ = std::min(due_at_, now + min_period_);
+  }
 
   bool is_due(time_point now) const {
     return now >= due_at_;

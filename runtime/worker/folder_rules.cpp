@@ -3,15 +3,14 @@
 
 #include "runtime/worker/folder_rules.hpp"
 
-#include "runtime/files/file_paths.hpp"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/message_text.hpp"
-#include "runtime/text/spelling.hpp"
-#include "runtime/text/utf8.hpp"
+#include "runtime/worker/command_end.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace coppice {
 
@@ -24,12 +23,10 @@ uint64_t hash_command(const proto::TaskSpec& spec) {
   return stable_hash(spec.idempotency_key() + canonical_bytes(spec.exec())) | 1;
 }
 
-/// Returns whether an output is in a folder that was saved as a whole.
-bool is_in_restart_files(const proto::CheckpointInfo& x,
-                         const std::string& output) {
-  return std::ranges::any_of(x.resume(), [&](auto& y) {
-    return !has_wildcards(y) && is_selected(y, tidy_path(output));
-  });
+/// Returns whether a command is the program with which the Python package runs
+/// functions; see sdk/python/coppice/_calls/template.py.
+bool runs_python_calls(const proto::ExecPayload& x) {
+  return x.argv_size() == 3 && x.argv(1) == ".coppice/call.py";
 }
 
 } // namespace
@@ -38,6 +35,9 @@ uint64_t work_id_of(proto::TaskSpec spec) {
   keep_only_result_fields(spec);
   // The exclude patterns are already reflected in the inputs.
   spec.mutable_exec()->mutable_files()->clear_excludes();
+  // A retry may add this variable only to accept the outputs.
+  if (accepts_stopped_writers(spec.exec()))
+    spec.mutable_exec()->mutable_env()->erase(background_variable);
   return hash_command(spec);
 }
 
@@ -52,65 +52,37 @@ bool is_intact(const proto::FolderRecord& x, std::string_view boot_id) {
          && (x.is_synced() || (!boot_id.empty() && x.boot_id() == boot_id));
 }
 
-google::protobuf::RepeatedPtrField<std::string>
-outputs_missing_in(const proto::CheckpointInfo& x,
-                   const proto::TaskFiles& files) {
-  google::protobuf::RepeatedPtrField<std::string> out;
-  for (auto& pattern : files.outputs())
-    if (std::ranges::count(x.outputs(), pattern) == 0
-        && !is_in_restart_files(x, pattern))
-      *out.Add() = pattern;
-  return out;
+std::shared_ptr<const proto::TaskSpec>
+with_excludes(proto::TaskSpec x, const proto::TaskFiles& files) {
+  *x.mutable_exec()->mutable_files()->mutable_excludes() = files.excludes();
+  return std::make_shared<proto::TaskSpec>(std::move(x));
 }
 
-bool record_warning(const std::string& text,
-                    google::protobuf::RepeatedPtrField<std::string>& xs) {
-  constexpr int max_warnings = 3;
-  auto clean = clean_utf8(text, 600);
-  // Each attempt refers to its own folder. Such repeats must not fill the list.
-  auto subject
-    = [](std::string_view x) { return x.substr(0, x.find(" (see ")); };
-  auto is_new = std::ranges::count(xs, subject(clean), subject) == 0;
-  if (is_new && xs.size() < max_warnings)
-    xs.Add(std::move(clean));
-  else if (is_new && xs.size() == max_warnings)
-    xs.Add("its log has more warnings");
-  return is_new;
+bool is_python_pool(const proto::TaskSpec& x) {
+  // A command with its own calls declares an output for their results.
+  return runs_python_calls(x.exec()) && x.exec().files().outputs().empty();
 }
 
-void add_folder_warnings(const proto::FolderRecord& x,
-                         proto::FinishCommand::Item& end) {
-  auto add = [&](const std::string& text) {
-    end.mutable_warning()->append((end.warning().empty() ? "" : "; ") + text);
-  };
-  std::string names;
-  for (auto& pattern : x.missing_outputs())
-    names += (names.empty() ? "" : ", ") + in_quotes(pattern);
-  if (!names.empty())
-    add("its outputs may be incomplete: it resumed from a checkpoint without "
-        "what earlier attempts had written to "
-        + names);
-  std::ranges::for_each(x.warnings(), add);
-}
-
-bool may_keep_folder(const proto::TaskSpec& spec,
-                     std::chrono::nanoseconds ran) {
-  auto& env = spec.exec().env();
-  auto is_one_of_many
-    = env.contains("COPPICE_PIECE") || env.contains("COPPICE_CALLS");
-  return spec.has_exec() && spec.exec().folder().empty()
-         && (!is_one_of_many || ran >= std::chrono::seconds{10});
+void choose_what_is_kept(const proto::TaskSpec& spec, bool takes_undeclared,
+                         proto::FolderRecord& out) {
+  auto& x = spec.exec();
+  // Calls of Python functions share a folder, and have values as their results.
+  if (!x.folder().empty() || runs_python_calls(x))
+    return;
+  out.set_saves_folder(!resumes(x));
+  if (takes_undeclared && x.files().outputs().empty() && x.nodes() == 0)
+    out.set_undeclared(x.secrets().empty() && x.private_env().empty()
+                         ? proto::FolderRecord::STORED
+                         : proto::FolderRecord::REPORTED);
 }
 
 proto::FolderRecord first_record_of(const proto::TaskSpec& spec) {
   proto::FolderRecord out;
   if (!spec.exec().folder().empty())
     return out;
-  out.set_is_flat(!has_files(spec.exec()));
-  // Only a change makes a flat folder useful, so its id need not match any.
-  out.set_work_id(out.is_flat() ? 2 : work_id_of(spec));
-  if (out.is_flat())
-    return out;
+  // Only a change makes the folder of a command without files useful, so its id
+  // need not match any.
+  out.set_work_id(has_files(spec.exec()) ? work_id_of(spec) : 2);
   auto& files = spec.exec().files();
   *out.mutable_outputs() = files.outputs();
   *out.mutable_began_with()->mutable_resume() = files.resume();
@@ -125,15 +97,17 @@ folder_part reusable_part(const proto::FolderRecord& x,
   proto::TaskFiles old;
   *old.mutable_outputs() = x.outputs();
   *old.mutable_resume() = x.began_with().resume();
-  // A command that did not write an output must run again, unless the name of
+  // A command that did not finish an output must run again, unless the name of
   // that output was corrected.
+  auto is_unfinished
+    = x.lacks_outputs()
+      || (!x.stopped_writers().empty() && !accepts_stopped_writers(next));
   if (x.has_success() && relation.is_same_work)
-    return x.lacks_outputs()
+    return is_unfinished
                && std::ranges::equal(x.outputs(), next.files().outputs())
              ? folder_part::nothing
              : folder_part::success;
-  auto follows_change
-    = relation.is_changed && (x.has_began_with() || x.is_flat());
+  auto follows_change = relation.is_changed && x.has_began_with();
   auto is_wanted
     = !x.needs_change()
         ? relation.is_same_work || follows_change
@@ -142,27 +116,6 @@ folder_part reusable_part(const proto::FolderRecord& x,
                 || (!x.is_saved() && resume_period(next).count() > 0));
   return resumes(next) && is_wanted ? folder_part::restart_files
                                     : folder_part::nothing;
-}
-
-void update_record_outputs(const proto::TaskFiles& files,
-                           proto::FolderRecord& x) {
-  proto::FolderRecord added;
-  for (auto& pattern : files.outputs())
-    if (x.has_resumed() && !is_in_restart_files(x.began_with(), pattern)
-        && std::ranges::count(x.outputs(), pattern) == 0)
-      added.add_missing_outputs(pattern);
-  if (x.has_success())
-    add_folder_warnings(added, *x.mutable_success());
-  auto& missing = *x.mutable_missing_outputs();
-  missing.erase(
-    std::remove_if(missing.begin(), missing.end(),
-                   [&](auto& pattern) {
-                     return std::ranges::count(files.outputs(), pattern) == 0;
-                   }),
-    missing.end());
-  missing.MergeFrom(added.missing_outputs());
-  *x.mutable_outputs() = files.outputs();
-  x.clear_lacks_outputs();
 }
 
 bool is_disk_full(const disk_usage& x) {
@@ -179,10 +132,6 @@ command_origin origin_of_adopted(const proto::AttemptNote& x) {
   command_origin out{.record = x.record()};
   if (x.has_taken_over())
     out.taken_over = x.taken_over();
-  // An earlier version of Coppice started the command, and its checkpoints did
-  // not include outputs.
-  if (!x.has_record() && x.resumed_bytes() >= 0)
-    *out.record.mutable_missing_outputs() = x.spec().exec().files().outputs();
   return out;
 }
 

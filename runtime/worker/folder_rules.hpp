@@ -7,6 +7,7 @@
 #include "runtime/worker/command_step.hpp"
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -27,25 +28,17 @@ uint64_t older_work_id_of(proto::TaskSpec spec);
 /// @param boot_id The machine's current boot id; empty if it is not known.
 bool is_intact(const proto::FolderRecord& x, std::string_view boot_id);
 
-/// Returns the patterns of the outputs that a checkpoint does not cover.
-google::protobuf::RepeatedPtrField<std::string>
-outputs_missing_in(const proto::CheckpointInfo& x,
-                   const proto::TaskFiles& files);
+/// Returns *x* with the excludes of *files*.
+std::shared_ptr<const proto::TaskSpec>
+with_excludes(proto::TaskSpec x, const proto::TaskFiles& files);
 
-/// Adds a warning to *xs*, unless they have it. If they have several already,
-/// adds a reference to the log instead.
-/// @returns Whether *xs* did not have it.
-bool record_warning(const std::string& text,
-                    google::protobuf::RepeatedPtrField<std::string>& xs);
+bool is_python_pool(const proto::TaskSpec& x);
 
-/// Gives a success the warnings of its folder, and one more if outputs of
-/// earlier attempts are missing.
-void add_folder_warnings(const proto::FolderRecord& x,
-                         proto::FinishCommand::Item& end);
-
-/// Returns whether the folder of a command that has succeeded is kept if it has
-/// files that are not outputs.
-bool may_keep_folder(const proto::TaskSpec& spec, std::chrono::nanoseconds ran);
+/// Sets `saves_folder` and `undeclared`, unless the command is exempt from
+/// them.
+/// @param takes_undeclared See `Assignment`.
+void choose_what_is_kept(const proto::TaskSpec& spec, bool takes_undeclared,
+                         proto::FolderRecord& out);
 
 /// Returns the record with which the folder of an attempt begins.
 proto::FolderRecord first_record_of(const proto::TaskSpec& spec);
@@ -65,12 +58,6 @@ struct folder_relation {
 folder_part reusable_part(const proto::FolderRecord& x,
                           const proto::ExecPayload& next,
                           folder_relation relation);
-
-/// Updates the record of a folder for the outputs of the attempt that takes it
-/// over. If the command resumed from a checkpoint, a newly added output is
-/// marked as missing what was written before that.
-void update_record_outputs(const proto::TaskFiles& files,
-                           proto::FolderRecord& x);
 
 struct disk_usage {
   uint64_t size_bytes = 0;

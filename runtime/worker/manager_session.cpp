@@ -6,6 +6,7 @@
 #include "runtime/worker/manager_session.hpp"
 
 #include "runtime/dispatch/offer_messages.hpp"
+#include "runtime/refusal.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -46,13 +47,13 @@ void manager_session::on_manager_found(worker_step& step) {
         && std::ranges::count(hello.labels(), label) == 0)
       hello.add_abilities(label);
   for (auto& end : options_.saved_ends)
-    *hello.add_finishes() = end;
+    (*hello.add_finishes() = end).clear_exit_age_ms();
   step.add(worker_actions::send_hello{std::move(hello)});
 }
 
 void manager_session::on_welcome(worker_step& step, const proto::Welcome& x,
                                  std::chrono::nanoseconds sent) {
-  if (static_cast<ec>(x.error().code()) == ec::not_leader) {
+  if (code_of(x.error()) == ec::not_leader) {
     reconnect(step, backoff_.after_follower(rng_()));
     if (backoff_.election_is_news())
       step.write_log(log::level::warn, "finds no leader: {}",
@@ -62,7 +63,6 @@ void manager_session::on_welcome(worker_step& step, const proto::Welcome& x,
   if (x.has_error())
     return on_failure(step, "the manager refuses it: " + x.error().message());
   link_.is_connected = true;
-  link_.allows_quiet = x.allows_quiet();
   step.add(worker_actions::accept_manager{});
   options_.saved_ends.clear();
   saved_count_ = 0;
@@ -136,7 +136,7 @@ void manager_session::on_assignments(worker_step& step,
     runner_.set_active(true);
     record_shards(step, x.shards());
     for (auto& item : x.items())
-      runner_.assign(step, item, x.can_adopt());
+      runner_.assign(step, item);
     if (x.has_savings())
       runner_.reserve(step,
                       read_reservations(x.savings().items(), step.now_ms()));
@@ -149,7 +149,7 @@ void manager_session::on_assignments(worker_step& step,
 
 void manager_session::on_chunk_saved(worker_step& step, const attempt_key& key,
                                      const proto::CheckpointOutcome& outcome) {
-  auto code = static_cast<ec>(outcome.error().code());
+  auto code = code_of(outcome.error());
   // The next leader gets all of the checkpoint again.
   if (code == ec::not_leader || code == ec::deadline_exceeded)
     on_failure(step,
@@ -182,7 +182,11 @@ void manager_session::quit_if_done(worker_step& step) {
     idle_since = step.now;
   auto is_reported = is_idle && runner_.table().finished() == 0;
   auto has_waited = idle_since && step.now - *idle_since >= final_ack_timeout;
-  if (!is_reported && !has_waited && step.now < shutdown_->deadline)
+  // The machine may be about to disappear, with the only copy of these logs.
+  auto awaits_logs
+    = step.unsent_logs > 0 && is_connected() && !step.is_restarting;
+  if ((is_reported ? awaits_logs : !has_waited)
+      && step.now < shutdown_->deadline)
     return;
   if (auto n = runner_.attempts().size(); !is_idle)
     step.write_log(log::level::warn,

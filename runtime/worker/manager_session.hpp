@@ -5,9 +5,9 @@
 
 #include "proto/cluster.pb.h"
 #include "runtime/dispatch/recent_files.hpp"
-#include "runtime/task/search_pauses.hpp"
 #include "runtime/worker/attempt_runner.hpp"
 #include "runtime/worker/pull_schedule.hpp"
+#include "runtime/worker/search_pauses.hpp"
 #include "runtime/worker/worker_step.hpp"
 
 #include <chrono>
@@ -134,10 +134,10 @@ private:
     uint64_t number = 1;
     /// The manager has answered the hello.
     bool is_connected = false;
-    /// See `Welcome`.
-    bool allows_quiet = false;
     /// Both sides know that the worker holds nothing, so it need not report.
     bool is_idle = false;
+    /// Whether the last report had `unsent_logs`.
+    bool has_unsent_logs = false;
     pull_schedule pulls{};
     /// Number of the last report, and how many are not acknowledged.
     uint64_t last_report = 0;

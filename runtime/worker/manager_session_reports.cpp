@@ -42,13 +42,14 @@ void manager_session::on_tick(worker_step& step) {
 void manager_session::send_periodic(worker_step& step) {
   auto interval = keepalive_interval();
   if (step.now - reported_at_ >= (link_.is_idle ? quiet_interval : interval)
-      || (runner_.table().news() && may_send_report()))
+      || (runner_.table().news() && may_send_report())
+      || link_.has_unsent_logs != (step.unsent_logs > 0))
     send_report(step);
   auto has_expired = link_.pulls.expire(step.now);
   if (has_expired)
     runner_.set_active(false);
   // A smaller part of the slots is no reason to invalidate the offer.
-  if (step.now - pulled_at_ >= (link_.allows_quiet ? quiet_interval : interval)
+  if (step.now - pulled_at_ >= quiet_interval
       || (has_expired && is_pull_outdated(step))) {
     send_pull(step);
   } else if (step.now - details_checked_at_ >= interval) {
@@ -102,6 +103,8 @@ void manager_session::send_report(worker_step& step) {
   x.set_node(options_.hello.node());
   x.set_incarnation(options_.hello.incarnation());
   x.set_is_idle(holds_nothing());
+  x.set_unsent_logs(step.unsent_logs);
+  link_.has_unsent_logs = step.unsent_logs > 0;
   for (auto& key : runner_.awaiting_lease())
     assign_ref(*x.add_awaits_lease(), key);
   // Reports that wait for the manager's disk must not delay a keep-alive.
@@ -109,6 +112,10 @@ void manager_session::send_report(worker_step& step) {
     x.set_number(++link_.last_report);
     runner_.fill(x);
     x.set_sent_ms(step.wall_ms);
+    for (auto& end : *x.mutable_finishes())
+      if (auto age = static_cast<int32_t>(step.wall_ms - end.exit_age_ms());
+          end.has_exit_age_ms())
+        end.set_exit_age_ms(static_cast<uint32_t>(std::max(age, 0)));
     ++link_.reports_in_flight;
   }
   reported_at_ = step.now;

@@ -37,6 +37,12 @@ public:
   ///          just ended, or the command writes all the time.
   bool record_poll(time_point now, const std::vector<std::string>& busy);
 
+  /// Returns whether a periodic copy should wait for the end of a write.
+  bool is_in_write(time_point now) const {
+    return writing_since_ && !is_most_of_run(*writing_since_, now)
+           && now < *writing_since_ + max_first_wait;
+  }
+
   /// Returns when a drain that begins *now* gives up waiting; at most *limit*.
   time_point end_of_wait(time_point now, time_point limit) const;
 

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/cluster.pb.h"
 #include "proto/command.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/task/attempt_key.hpp"
@@ -28,11 +29,17 @@ struct run_started {
   int64_t warned_after_ms = 0;
 };
 
-/// A rank of a gang has its inputs, and waits for `launch_rank`.
+/// A rank of a gang has its inputs, and waits for the order to launch.
 struct run_ready {
   /// See `RankReport`.
   std::string host;
   uint16_t port = 0;
+  std::string host_name{};
+};
+
+/// A rank has reached another step in a round of copies.
+struct run_in_round {
+  proto::CopyRound round;
 };
 
 /// The attempt has made progress.
@@ -47,9 +54,8 @@ struct run_checkpoint {
   /// Set instead of *bytes* if the checkpoint is already in the file store, and
   /// attached to the task.
   std::optional<proto::StoredTree> tree{};
-  /// The command named this checkpoint before it was adopted, maybe long ago,
-  /// or the outputs are missing from it. It is saved, but does not satisfy an
-  /// eviction.
+  /// The command named this checkpoint before it was adopted or evicted, maybe
+  /// long ago. It is saved, but does not satisfy an eviction.
   bool is_replay = false;
   /// Only for a command.
   std::optional<proto::CheckpointInfo> info{};
@@ -76,7 +82,10 @@ struct run_exited {};
 /// The command succeeded before any stop reached it, so moving the attempt
 /// would waste its result. After this event, only a stop without a grace period
 /// moves the attempt.
-struct run_succeeded {};
+struct run_succeeded {
+  /// Files may have to be uploaded, which needs no slot.
+  bool has_uploads = false;
+};
 
 /// Answers `ask_for_checkpoint`: the attempt may be stopped at once, because
 /// its restart files are saved when it stops.
@@ -136,6 +145,10 @@ struct run_ended {
   proto::FinishCommand::Item end;
   /// Its last checkpoint was not stored: it was killed, or ended by itself.
   bool has_skipped_checkpoint = false;
+  /// The command has exited after its warning, which counts as a stop.
+  bool is_warned = false;
+  /// The folder of a success may have files that the store does not have.
+  bool has_left_files = true;
 };
 
 /// What an attempt reports to the EXECUTOR.
@@ -145,7 +158,7 @@ struct run_event {
                    run_wrote, run_reached_peak, run_measured, run_unsaved,
                    run_transfers, run_exited, run_succeeded, run_may_stop,
                    run_delays_drain, run_wrote_restart_files, run_left_folder,
-                   run_near_memory_limit, run_ended>;
+                   run_near_memory_limit, run_in_round, run_ended>;
 
   attempt_key key;
   content what;

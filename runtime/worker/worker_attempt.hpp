@@ -37,6 +37,9 @@ struct rank_state {
 
   /// For rank 0: the order behind its eviction `RANK_STOPPED`.
   proto::RankOrder::Save save{};
+
+  /// When its command exited by itself.
+  std::optional<std::chrono::steady_clock::time_point> exited_at{};
 };
 
 /// An attempt on this node, from its assignment until nothing of it runs any
@@ -90,8 +93,7 @@ public:
     return spec->kind() == "exec";
   }
 
-  /// Returns whether it is a rank of a gang other than rank 0, and so saves
-  /// nothing.
+  /// Returns whether it is a rank of a gang other than rank 0.
   bool is_later_rank() const {
     return rank && rank->info->number() > 0;
   }
@@ -157,6 +159,13 @@ public:
   /// See `Assignment`.
   bool fills_gap = false;
 
+  /// See `Assignment`.
+  bool takes_undeclared = false;
+
+  /// See `run_succeeded` and `run_ended`.
+  bool has_uploads = false;
+  bool has_left_files = true;
+
   std::unique_ptr<rank_state> rank;
 
   // -- its slot ---------------------------------------------------------------
@@ -186,6 +195,9 @@ public:
   /// The attempt was reported as ended although it is still running. It keeps
   /// its slot.
   bool abandoned = false;
+  /// The launcher was told to forget its command before it had ended. The
+  /// command may start only later, so the end repeats that.
+  uint64_t released_launch_id = 0;
 
   /// A drain waits for the command to write its restart files again.
   bool delays_drain = false;

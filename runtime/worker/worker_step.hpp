@@ -43,8 +43,8 @@ struct start_run {
   /// The task was changed after the attempt *previous* began.
   bool follows_change = false;
 
-  /// The managers can keep a `FailureCopy`.
-  bool saves_failures = false;
+  /// See `Assignment`.
+  bool takes_undeclared = false;
   /// The GPUs of the attempt; absent on a node that offers none.
   std::optional<std::vector<std::string>> devices;
   /// The attempt must stop by itself when the lease ends.
@@ -64,10 +64,10 @@ struct start_run {
   std::shared_ptr<const proto::RankInfo> rank{};
 };
 
-/// Lets a rank that is ready launch its command.
-struct launch_rank {
+/// Passes an order to launch, or for a round of copies, on to a rank.
+struct order_rank {
   attempt_key key;
-  proto::GangAddresses addresses;
+  proto::RankOrder order;
 };
 
 struct stop_run {
@@ -77,12 +77,18 @@ struct stop_run {
   proto::Reason why;
 };
 
-/// Sends a command its `--warn-signal`.
+/// Sends a command its `--warn-signal`, or `finish_signal`.
 struct warn_run {
   attempt_key key;
   std::string signal;
-  /// The command's running time.
+  /// The command's running time; 0 if the signal is no warning.
   int64_t after_ms = 0;
+};
+
+struct change_excludes {
+  attempt_key key;
+  /// Has only the excludes.
+  proto::TaskFiles files;
 };
 
 struct request_checkpoint {
@@ -209,19 +215,19 @@ struct write_log {
 namespace coppice {
 
 using worker_action = std::variant<
-  worker_actions::start_run, worker_actions::launch_rank,
+  worker_actions::start_run, worker_actions::order_rank,
   worker_actions::stop_run, worker_actions::warn_run,
-  worker_actions::request_checkpoint, worker_actions::renumber_run,
-  worker_actions::sync_folders, worker_actions::confirm_checkpoint,
-  worker_actions::release_attempts, worker_actions::schedule_search,
-  worker_actions::send_hello, worker_actions::accept_manager,
-  worker_actions::disconnect, worker_actions::send_report,
-  worker_actions::send_pull, worker_actions::load_chunk,
-  worker_actions::save_chunk, worker_actions::announce_slots,
-  worker_actions::schedule_flush, worker_actions::announce_shards,
-  worker_actions::set_lease_end, worker_actions::save_ends,
-  worker_actions::forget_ends, worker_actions::save_limits,
-  worker_actions::quit, worker_actions::write_log>;
+  worker_actions::change_excludes, worker_actions::request_checkpoint,
+  worker_actions::renumber_run, worker_actions::sync_folders,
+  worker_actions::confirm_checkpoint, worker_actions::release_attempts,
+  worker_actions::schedule_search, worker_actions::send_hello,
+  worker_actions::accept_manager, worker_actions::disconnect,
+  worker_actions::send_report, worker_actions::send_pull,
+  worker_actions::load_chunk, worker_actions::save_chunk,
+  worker_actions::announce_slots, worker_actions::schedule_flush,
+  worker_actions::announce_shards, worker_actions::set_lease_end,
+  worker_actions::save_ends, worker_actions::forget_ends,
+  worker_actions::save_limits, worker_actions::quit, worker_actions::write_log>;
 
 /// The handling of one event. The caller fills in the time and the state of the
 /// node, and afterwards performs the actions in order.
@@ -257,6 +263,8 @@ struct worker_step {
   bool is_restarting = false;
   /// The folders of commands cannot be written.
   bool is_disk_failing = false;
+  /// See `Report`.
+  uint32_t unsent_logs = 0;
   std::vector<worker_action> actions;
 };
 

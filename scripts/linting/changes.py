@@ -32,10 +32,14 @@ def all_files() -> list[str]:
     return [path for path in git("ls-files", "-coz", "--exclude-standard").split("\0") if os.path.isfile(path)]
 
 
+def has_commit(name: str) -> bool:
+    return subprocess.run(["git", "cat-file", "-e", name + "^{commit}"], capture_output=True).returncode == 0
+
+
 def since(commit: str) -> dict[str, Change]:
     """Returns the files that differ from a commit, by their present paths."""
     git("rev-parse", "--git-dir")  # Exits outside a clone.
-    if subprocess.run(["git", "cat-file", "-e", commit + "^{commit}"], capture_output=True).returncode != 0:
+    if not has_commit(commit):
         sys.exit(f"lint: this clone lacks the commit {commit}; if it is shallow, run 'git fetch --unshallow'")
     with tempfile.TemporaryDirectory() as folder:
         # A temporary index lets git compare untracked files, too, and detect their renames.

@@ -93,7 +93,7 @@ def compatible_groups(units: list[Unit]) -> list[list[Unit]]:
     """Splits units into groups whose names do not clash. The compiler finds that out much faster than clang-tidy."""
     if len(units) < 2:
         return [units]
-    wrong = {path for path, _ in run(["clang", "-fsyntax-only", "-w", "-ferror-limit=0", "{}"], units)}
+    wrong = {path for path, _ in run(["clang-22", "-fsyntax-only", "-w", "-ferror-limit=0", "{}"], units)}
     if not wrong:
         return [units]
     apart = [x for x in units if x.path in wrong]
@@ -115,7 +115,7 @@ def tidy(units: list[Unit], checked: set[str]) -> list[Finding]:
 
 def check(units: list[Unit], checked: set[str], alone: bool) -> list[Finding]:
     """Checks units of one batch, and records those that pass."""
-    errors = {x: run(["clang", "-fsyntax-only", "{}"], [x]) if alone else [] for x in units}
+    errors = {x: run(["clang-22", "-fsyntax-only", "{}"], [x]) if alone else [] for x in units}
     compiled = [x for x in units if not errors[x]]
     found = [x for group in compatible_groups(compiled) if group for x in tidy(group, checked)]
     for unit in compiled:

@@ -84,9 +84,9 @@ def digest_of(path: str) -> str:
 
 @functools.cache
 def tools() -> list[str]:
-    """Returns the other parts of the cache key: these scripts, the rules, and the versions of clang and libraries."""
-    packages = subprocess.run(["dpkg-query", "--show", "clang*", "libstdc++*", "lib*-dev"], capture_output=True)
-    version = subprocess.run(["clang++", "-dumpversion"], capture_output=True)
+    """Returns the rest of the cache key: these scripts, the rules, and the versions of the tools and libraries."""
+    packages = subprocess.run(["dpkg-query", "--show", "clang*", "lib*-dev"], capture_output=True)
+    version = subprocess.run(["g++", "-dumpfullversion"], capture_output=True)
     own = sorted(pathlib.Path(__file__).parent.glob("clang*.py"))
     return [packages.stdout.decode(), version.stdout.decode(), *(digest_of(str(x)) for x in [".clang-tidy", *own])]
 

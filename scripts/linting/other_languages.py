@@ -20,8 +20,9 @@ FLAKE8 = ["flake8", "--max-line-length=120"]
 MYPY = ["mypy", "--strict", "--scripts-are-modules", "--follow-imports=silent", "--cache-dir=build/mypy",
         "--enable-incomplete-feature=Unpack"]
 ESLINT = [MODULES + "/node_modules/.bin/eslint", "--config", MODULES + "/eslint.config.mjs", "--max-warnings=0"]
-TSC = [MODULES + "/node_modules/.bin/tsc", "--allowJs", "--checkJs", "--noEmit", "--strict", "--pretty", "false",
-       "--target", "es2022", "--module", "es2022", "--moduleResolution", "bundler"]
+# The package "typescript" is the older one that openapi-typescript needs.
+TSC = [MODULES + "/node_modules/typescript-7/bin/tsc", "--allowJs", "--checkJs", "--noEmit", "--strict",
+       "--pretty", "false", "--target", "esnext", "--module", "esnext", "--moduleResolution", "bundler"]
 
 
 def language_of(path: str) -> str | None:
@@ -41,7 +42,7 @@ def run(tool: list[str], paths: list[str], changed: dict[str, Change]) -> list[s
     if not paths:
         return []
     if not shutil.which(tool[0]):
-        return [f"{tool[0]} is missing: run scripts/install-dependencies"]
+        return [f"{tool[0]} is missing: run scripts/install/dependencies"]
     done = subprocess.run(tool + paths, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
     if done.returncode == 0:
         return []

@@ -8,6 +8,7 @@ import sys
 import textwrap
 from collections.abc import Iterator
 
+import task_options
 from page_parts import help_of, table
 
 # Matches a line that lists a command in the program's help.
@@ -16,6 +17,7 @@ COMMAND = re.compile(r"  ([a-z][a-z-]*)  +\S.*")
 OPTION = re.compile(r"^  (?:(-\w) \[ )?(--[\w-]+)(?: \])?( \S+)?(?=\s)(.*(?:\n {4,}.*)*)", re.MULTILINE)
 # The introduction of the page explains these once.
 COMMON_OPTIONS = ["--connect", "--patience", "--help", "--help-all"]
+TASK_OPTIONS = "It takes the [task options](tasks.md#options), and these:"
 
 # Handwritten notes extend from this marker to the next heading.
 NOTES_MARKER = "<!-- Notes on {}: edit them here. -->"
@@ -52,16 +54,18 @@ def fenced(language: str, text: str) -> str:
     return f"```{language}\n{textwrap.dedent(text)}\n```"
 
 
-def option_table(name: str, paragraph: str) -> str:
+def option_table(name: str, paragraph: str, task_flags: set[str]) -> str:
     options = OPTION.findall(paragraph)
     if len(options) != paragraph.count("\n  -"):
         sys.exit(f"cannot parse the options in 'coppice {name} --help'")
+    takes_task_options = task_flags <= {option for _, option, _, _ in options}
+    omitted = {*COMMON_OPTIONS, *(task_flags if takes_task_options else ())}
     rows = ([f"`{option}{value}`" + (f", `{letter}`" if letter else ""), prose(text)]
-            for letter, option, value, text in options if option not in COMMON_OPTIONS)
-    return table(["option", "meaning"], rows)
+            for letter, option, value, text in options if option not in omitted)
+    return (f"{TASK_OPTIONS}\n\n" if takes_task_options else "") + table(["option", "meaning"], rows)
 
 
-def render(name: str, paragraph: str) -> str:
+def render(name: str, paragraph: str, task_flags: set[str]) -> str:
     """Returns a paragraph of a command's help as Markdown."""
     label, _, rest = paragraph.partition(":")
     if paragraph.startswith(f"coppice {name} - "):
@@ -72,7 +76,7 @@ def render(name: str, paragraph: str) -> str:
     if label == "Options of a node":
         return ""  # They are in options.md.
     if label == "Options":
-        return option_table(name, paragraph)
+        return option_table(name, paragraph, task_flags)
     if re.search(r"^  ", paragraph, re.MULTILINE):
         return fenced("text", paragraph)
     return prose(paragraph)
@@ -86,6 +90,7 @@ def blocks(program: pathlib.Path, old_page: str) -> Iterator[str]:
     """Yields the Markdown blocks of the command reference."""
     overview = help_of(program)
     groups = read_groups(overview)
+    task_flags = {x.flag for x in task_options.read(program)}
     notes = {x[1]: x[0].strip() for x in NOTES.finditer(old_page)}
     yield "## All commands"
     yield table(["purpose", "commands"], ([heading, ", ".join(f"[`{x}`](#coppice-{x})" for x in names)]
@@ -95,7 +100,7 @@ def blocks(program: pathlib.Path, old_page: str) -> Iterator[str]:
         for name in names:
             yield f"### `coppice {name}`"
             # Most commands repeat the exit codes of the overview.
-            yield from (render(name, x) for x in paragraphs(help_of(program, name)) if x not in overview)
+            yield from (render(name, x, task_flags) for x in paragraphs(help_of(program, name)) if x not in overview)
             yield notes.pop(name, NOTES_MARKER.format(name))
     if orphans := [name for name, text in notes.items() if text != NOTES_MARKER.format(name)]:
         sys.exit(f"commands.md has notes on commands that do not exist: {', '.join(orphans)}; move or remove them")

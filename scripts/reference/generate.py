@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Regenerates options.md, commands.md and routes.md in docs/reference from a build."""
+"""Regenerates the reference in docs/reference, and the Python package's table of task options, from a build."""
 
 import argparse
 import difflib
@@ -13,28 +13,37 @@ from collections.abc import Callable, Iterable
 import commands_page
 import options_page
 import routes_page
+import task_options
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 SCRIPT = "scripts/reference/generate.py"
 # What is above this line is written by hand.
 MARKER = re.compile(rf"^<!-- {SCRIPT} writes the rest of this page .*-->$", re.MULTILINE)
 
-# Each generator takes the parsed arguments and the current page, and yields blocks of Markdown.
-GENERATORS: dict[str, Callable[[argparse.Namespace, str], Iterable[str]]] = {
-    "options": lambda args, _: options_page.blocks(args.program),
-    "commands": lambda args, old: commands_page.blocks(args.program, old),
-    "routes": lambda args, _: routes_page.blocks(args.openapi),
+
+def below_marker(old: str, blocks: Iterable[str]) -> str:
+    """Returns the page with the blocks of Markdown in place of its generated part."""
+    marker = MARKER.search(old)
+    if not marker:
+        sys.exit(f"the page lacks the line '<!-- {SCRIPT} writes the rest of this page ... -->'")
+    return "\n\n".join([old[:marker.end()], *filter(None, blocks)]) + "\n"
+
+
+# Each generator takes the parsed arguments and the current text of its file, and returns the new text.
+GENERATORS: dict[str, Callable[[argparse.Namespace, str], str]] = {
+    "options": lambda args, old: below_marker(old, options_page.blocks(args.program)),
+    "commands": lambda args, old: below_marker(old, commands_page.blocks(args.program, old)),
+    "routes": lambda args, old: below_marker(old, routes_page.blocks(args.openapi)),
+    "tasks": lambda args, old: task_options.with_table(args.program, old),
+    "python": lambda args, _: task_options.python_module(args.program),
 }
 
 
 def update(name: str, args: argparse.Namespace) -> None:
-    """Rewrites the generated part of a reference page or, with --check, prints how it differs."""
-    page = ROOT / f"docs/reference/{name}.md"
+    """Rewrites the generated part of a file or, with --check, prints how it differs."""
+    page = ROOT / ("sdk/python/coppice/_option_table.py" if name == "python" else f"docs/reference/{name}.md")
     old = page.read_text("utf-8")
-    marker = MARKER.search(old)
-    if not marker:
-        sys.exit(f"{page} lacks the line '<!-- {SCRIPT} writes the rest of this page ... -->'")
-    new = "\n\n".join([old[:marker.end()], *filter(None, GENERATORS[name](args, old))]) + "\n"
+    new = GENERATORS[name](args, old)
     if not args.check:
         page.write_text(new, "utf-8")
     elif new != old:
@@ -47,8 +56,8 @@ def main() -> None:
     parser.add_argument("program", nargs="?", type=pathlib.Path, default=ROOT / "build/release/coppice",
                         help="path of coppice; default: that of the release build")
     parser.add_argument("--openapi", type=pathlib.Path, help="path of openapi.json; default: that of the same build")
-    parser.add_argument("--only", choices=GENERATORS, help="leave the other pages alone")
-    parser.add_argument("--check", action="store_true", help="change nothing; fail if a page is stale")
+    parser.add_argument("--only", choices=GENERATORS, help="leave the other files alone")
+    parser.add_argument("--check", action="store_true", help="change nothing; fail if a file is stale")
     args = parser.parse_args()
     args.program = args.program.resolve()
     args.openapi = args.openapi or args.program.parent / "gateway/openapi.json"

@@ -79,9 +79,9 @@ replay() {
 }
 
 install_test_tools() {
-  stage "install packages" scripts/install-dependencies --browser
+  stage "install packages" scripts/install/dependencies --browser
   stage "install browser modules" scripts/browser-modules
-  stage "install Prometheus" scripts/install-prometheus
+  stage "install Prometheus" scripts/install/prometheus
 }
 
 print_summary() {

@@ -7,6 +7,7 @@
 #include "runtime/key_codec.hpp"
 #include "runtime/os/files.hpp"
 #include "storage/backup/backup_layout.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <fcntl.h>
@@ -48,13 +49,10 @@ public:
   }
 
   result<> run() {
-    if (auto done = read_start(); !done)
-      return done;
-    if (auto done = read_header(); !done)
-      return done;
+    COPPICE_TRY(read_start());
+    COPPICE_TRY(read_header());
     for (auto& name : to_.header_.groups())
-      if (auto done = read_group(name); !done)
-        return done;
+      COPPICE_TRY(read_group(name));
     return read_end();
   }
 
@@ -151,8 +149,7 @@ private:
     auto head = read_head("the header");
     if (!head)
       return head.as_failure();
-    if (auto done = check_sum("the header"); !done)
-      return done;
+    COPPICE_TRY(check_sum("the header"));
     if (!head.value().has_header())
       return damaged("it has no header");
     to_.header_ = std::move(*head.value().mutable_header());
@@ -180,8 +177,7 @@ private:
       bytes_sum.update(block.value());
       left -= block.value().size();
     }
-    if (auto done = check_sum(what); !done)
-      return done;
+    COPPICE_TRY(check_sum(what));
     if (x.name() != name)
       return damaged(what + " is not where it should be");
     if (x.tables_format() > tables_format)
@@ -195,8 +191,7 @@ private:
 
   /// Skips the data of a chunk.
   result<> pass_chunk(const proto::FileObject& x) {
-    if (auto done = check_sum("a chunk's head"); !done)
-      return done;
+    COPPICE_TRY(check_sum("a chunk's head"));
     if (x.size() > to_.size_ - at_)
       return take(x.size()).as_failure();
     to_.chunks_[x.id()] = std::exchange(at_, at_ + x.size());
@@ -206,12 +201,10 @@ private:
   result<> read_end() {
     auto head = read_head("the end");
     for (; head && head.value().has_chunk(); head = read_head("the end"))
-      if (auto done = pass_chunk(head.value().chunk()); !done)
-        return done;
+      COPPICE_TRY(pass_chunk(head.value().chunk()));
     if (!head)
       return head.as_failure();
-    if (auto done = check_sum("the end"); !done)
-      return done;
+    COPPICE_TRY(check_sum("the end"));
     auto& x = head.value().end();
     if (!head.value().has_end() || x.groups() != to_.groups_.size()
         || x.bytes() != bytes_ || x.chunks() != to_.chunks_.size())
@@ -295,8 +288,7 @@ result<> backup_file::extract(size_t group, const fs::path& to) const {
       return unreadable(file_, "cannot be read to its end");
     std::string_view bytes{buffer.data(), static_cast<size_t>(n)};
     seen.update(bytes);
-    if (auto written = write_all(out.get(), done, bytes, to); !written)
-      return written;
+    COPPICE_TRY(write_all(out.get(), done, bytes, to));
     done += bytes.size();
   }
   if (seen.finish() != sum)

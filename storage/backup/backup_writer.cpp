@@ -5,7 +5,7 @@
 #include "runtime/os/files.hpp"
 #include "storage/backup/backup_file.hpp"
 #include "storage/backup/backup_layout.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/old_formats.hpp"
 
 #include <fcntl.h>
 #include <sys/file.h>
@@ -99,12 +99,10 @@ backup_writer::~backup_writer() {
 result<> backup_writer::begin(const proto::BackupHeader& x) {
   std::string start{magic};
   append_big_endian(start, backup_format);
-  if (auto done = write(start); !done)
-    return done;
+  COPPICE_TRY(write(start));
   proto::BackupSection head;
   *head.mutable_header() = x;
-  if (auto done = write_head(head); !done)
-    return done;
+  COPPICE_TRY(write_head(head));
   return write_sum();
 }
 
@@ -137,8 +135,7 @@ result<> backup_writer::end_group() {
     return error{ec::invalid_argument,
                  "a group has fewer bytes than announced"};
   groups_.emplace_back(group_, size_ - group_.size());
-  if (auto done = write_sum(); !done)
-    return done;
+  COPPICE_TRY(write_sum());
   group_at_ = 0;
   end_.set_groups(end_.groups() + 1);
   return ok();
@@ -175,22 +172,17 @@ closed_tables backup_writer::written_tables() const {
 result<> backup_writer::finish() {
   proto::BackupSection head;
   *head.mutable_end() = end_;
-  if (auto done = write_head(head); !done)
-    return done;
-  if (auto done = write_sum(); !done)
-    return done;
-  if (auto done = sync_file(fd_.get(), part()); !done)
-    return done;
-  if (auto done = give_name(); !done)
-    return done;
+  COPPICE_TRY(write_head(head));
+  COPPICE_TRY(write_sum());
+  COPPICE_TRY(sync_file(fd_.get(), part()));
+  COPPICE_TRY(give_name());
   fd_.reset();
   auto folder = file_.parent_path();
   return sync_folder(folder.empty() ? "." : folder);
 }
 
 result<> backup_writer::write(std::string_view bytes) {
-  if (auto done = write_all(fd_.get(), size_, bytes, part()); !done)
-    return done;
+  COPPICE_TRY(write_all(fd_.get(), size_, bytes, part()));
   sum_.update(bytes);
   size_ += bytes.size();
   return ok();

@@ -8,7 +8,7 @@
 #include "runtime/key_codec.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/size_text.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/tables/table.hpp"
 #include "storage/tables/tables_transfer.hpp"
 
@@ -76,16 +76,14 @@ closed_tables tables_in_folder(const std::filesystem::path& groups,
 result<std::vector<proto::FileObject>>
 list_chunk_files(const closed_tables& in) {
   std::vector<proto::FileObject> out;
-  auto done = scan_table(in, table::file_object, [&](auto id, auto value) {
+  COPPICE_TRY(scan_table(in, table::file_object, [&](auto id, auto value) {
     proto::FileObject x;
     if (!x.ParseFromArray(value.data(), static_cast<int>(value.size()))
         || !is_chunk_file(x))
       return;
     x.set_id(std::string{id});
     out.push_back(std::move(x));
-  });
-  if (!done)
-    return done.error();
+  }));
   std::ranges::sort(out, {}, &proto::FileObject::number);
   return out;
 }

@@ -79,8 +79,7 @@ result<> remains::extract(size_t group, const fs::path& to) const {
     return error{ec::storage_failure,
                  "'" + to.string()
                    + "' cannot be created: " + std::strerror(errno)};
-  if (auto done = parts_[group].store->copy_to(out.get()); !done)
-    return done;
+  COPPICE_TRY(parts_[group].store->copy_to(out.get()));
   if (::fsync(out.get()) != 0)
     return error{ec::storage_failure,
                  "'" + to.string()
@@ -98,14 +97,12 @@ result<> remains::complete(size_t group, tables& to) const {
     auto end = to.position();
     end.position
       = {first + entries.value().size() - 1, entries.value().back().term};
-    auto done = to.apply(
+    COPPICE_TRY(to.apply(
       [&](table_view& view) {
         for (auto index = first; auto& x : entries.value())
           state_machine::apply(view, committed_entry{index++, x});
       },
-      end);
-    if (!done)
-      return done;
+      end));
   }
   return ok();
 }

@@ -7,6 +7,7 @@
 #include "storage/check/group_check.hpp"
 #include "storage/consensus/configuration.hpp"
 #include "storage/consensus/lmdb_log_store.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/tables/tables_transfer.hpp"
 
 #include <string>
@@ -35,15 +36,11 @@ public:
     if (!conf)
       return conf.as_failure();
     end_.configuration = {end_.position.index + 1, std::move(conf.value())};
-    auto begun = step([this](table_view& view) { work_.begin(view); });
-    if (!begun)
-      return begun;
+    COPPICE_TRY(step([this](table_view& view) { work_.begin(view); }));
     auto more = true;
     while (more) {
-      auto done
-        = step([&](table_view& view) { more = work_.go_on(view, step_tasks); });
-      if (!done)
-        return done;
+      COPPICE_TRY(
+        step([&](table_view& view) { more = work_.go_on(view, step_tasks); }));
     }
     return ok();
   }
@@ -55,8 +52,7 @@ public:
 private:
   result<> step(const tables::apply_fun& fun) {
     ++end_.position.index;
-    if (auto done = db_.apply(fun, end_); !done)
-      return done;
+    COPPICE_TRY(db_.apply(fun, end_));
     return db_.flush_now();
   }
 

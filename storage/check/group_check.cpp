@@ -4,6 +4,7 @@
 #include "storage/check/group_check.hpp"
 
 #include "runtime/os/files.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/tables/tables_impl.hpp"
 #include "storage/tables/tables_transfer.hpp"
 

@@ -277,17 +277,14 @@ result<> lmdb_log_store::commit(const log_write& x) {
     wal_->seal();
   auto salt = draw_salt();
   extent after;
-  auto written = env_.write([&](lmdb_txn& txn) -> result<> {
-    if (auto moved = absorb_wal(txn, salt); !moved)
-      return moved;
+  COPPICE_TRY(env_.write([&](lmdb_txn& txn) -> result<> {
+    COPPICE_TRY(absorb_wal(txn, salt));
     auto done = carry_out(txn, x);
     if (!done)
       return done.as_failure();
     after = done.value();
     return ok();
-  });
-  if (!written)
-    return written;
+  }));
   base_ = after.base;
   last_ = after.last;
   if (wal_)
@@ -342,8 +339,7 @@ lmdb_log_store::carry_out(lmdb_txn& txn, const log_write& x) const {
 
 result<> lmdb_log_store::put_meta(lmdb_txn& txn, const log_write& x) const {
   if (x.state)
-    if (auto done = txn.put(env_.meta(), state_key, encode(*x.state)); !done)
-      return done;
+    COPPICE_TRY(txn.put(env_.meta(), state_key, encode(*x.state)));
   auto& base = x.trim ? x.trim : x.reset;
   if (base)
     return txn.put(env_.meta(), base_key, encode(*base));
@@ -367,8 +363,7 @@ result<> lmdb_log_store::append(lmdb_txn& txn, uint64_t first,
     append_big_endian(row, x.term);
     row.push_back(static_cast<char>(x.type));
     row += x.bytes();
-    if (auto done = txn.put(log_, as_key(index), row, MDB_APPEND); !done)
-      return done;
+    COPPICE_TRY(txn.put(log_, as_key(index), row, MDB_APPEND));
     ++index;
   }
   return ok();
@@ -391,8 +386,7 @@ std::optional<error> lmdb_log_store::loss() const {
 result<log_image> lmdb_log_store::load() {
   log_image image;
   auto done = env_.read([&](const lmdb_txn& txn) -> result<> {
-    if (auto loaded = load_meta(txn, env_.meta(), image); !loaded)
-      return loaded;
+    COPPICE_TRY(load_meta(txn, env_.meta(), image));
     return load_heads(txn, log_, image);
   });
   if (!done)

@@ -64,8 +64,11 @@ public:
   ///          call may be repeated.
   virtual result<> write(const log_write& x) = 0;
 
-  /// Allows a write-ahead file from here on, which older versions cannot read.
-  /// After a failure the store works as before.
+  /// Uses what tables of *format* allow: a write-ahead file, and checksums.
+  result<> follow_tables(uint32_t format);
+
+  /// Uses a write-ahead file from here on. After a failure the store works as
+  /// before.
   virtual result<> use_wal() {
     return ok();
   }

@@ -11,7 +11,7 @@
 namespace coppice {
 
 /// Returns whether a manager that reports no voters really has no state, as
-/// opposed to still starting or being too old a version to report them.
+/// opposed to still starting.
 bool has_no_state(const proto::ManagerHello& x);
 
 /// Finds out whether so many managers have come back with empty data folders

@@ -219,8 +219,7 @@ result<> replica::step_parts(const peer_message& x) {
       = i == begin ? all.previous
                    : log_position{all.previous.index + skipped, (i - 1)->term};
     auto part = append_entries{all.term, previous, all.commit, {i, next}};
-    if (auto done = step({x.from, x.to, part}, part.entries); !done)
-      return done;
+    COPPICE_TRY(step({x.from, x.to, part}, part.entries));
   }
   return ok();
 }
@@ -248,8 +247,7 @@ result<> replica::carry_out(engine_update x,
   }
   // Now, because by the end of the turn the log may have changed.
   enqueue_messages(std::move(x.messages));
-  if (auto done = note_role(x); !done)
-    return done;
+  COPPICE_TRY(note_role(x));
   return note_commit();
 }
 
@@ -316,8 +314,7 @@ result<> replica::note_commit() {
     auto noted = engine_.configuration_committed(x, now_);
     if (!noted)
       return noted.as_failure();
-    if (auto done = carry_out(std::move(noted.value()), {}); !done)
-      return done;
+    COPPICE_TRY(carry_out(std::move(noted.value()), {}));
   }
   return ok();
 }

@@ -15,8 +15,7 @@ result<> replica::transfer(uint64_t to, time_point now) {
   now_ = std::max(now_, now);
   if (!leading_)
     return not_leader();
-  if (auto done = submit_proposals(); !done)
-    return done;
+  COPPICE_TRY(submit_proposals());
   auto started = engine_.transfer(to, now_);
   if (!started)
     return started.as_failure();

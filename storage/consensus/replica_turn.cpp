@@ -98,8 +98,7 @@ result<> replica::persist() {
     x.entries = tail_.range(x.first, last + 1);
   }
   x.trim = trim_;
-  if (auto written = store_->write(x); !written)
-    return written;
+  COPPICE_TRY(store_->write(x));
   durable_state_ = state;
   truncate_from_ = 0;
   trim_.reset();

@@ -57,8 +57,8 @@ private:
 
   result<> walk_whole_tree(const lmdb_pages::tree& x,
                            const tree_walk::visitor& f) {
-    auto rest = tree_walk{pages_, x, f}.run({}, check_step{}.bytes_per_table);
-    return rest ? result<>{ok()} : rest.error();
+    COPPICE_TRY(tree_walk{pages_, x, f}.run({}, check_step{}.bytes_per_table));
+    return ok();
   }
 
   result<> read_tables() {
@@ -79,10 +79,8 @@ private:
       if (count >= x.value.size() / sizeof(count))
         return damaged_file_error("its list of free pages is invalid");
       for (size_t i = 1; i <= count; ++i, ++free)
-        if (auto taken
-            = pages_.take(lmdb_pages::number_at(x.value, i * sizeof(count)));
-            !taken)
-          return taken;
+        COPPICE_TRY(
+          pages_.take(lmdb_pages::number_at(x.value, i * sizeof(count))));
       return ok();
     });
     // LMDB need not write the free pages at the end.
@@ -153,11 +151,10 @@ private:
                      mark_.covers(table, x.key) ? row_checksum_bytes : 0));
       return done;
     };
-    auto rest = tree_walk{pages_, tree, check}.run(from, step.bytes_per_table);
-    if (!rest)
-      return rest.error();
-    if (rest.value())
-      out_.rest.emplace(name, std::move(*rest.value()));
+    auto rest = COPPICE_TRY(
+      tree_walk{pages_, tree, check}.run(from, step.bytes_per_table));
+    if (rest)
+      out_.rest.emplace(name, std::move(*rest));
     return ok();
   }
 

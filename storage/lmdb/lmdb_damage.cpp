@@ -4,6 +4,7 @@
 #include "storage/lmdb/lmdb_damage.hpp"
 
 #include "runtime/key_codec.hpp"
+#include "runtime/text/strings.hpp"
 
 namespace coppice {
 

@@ -28,16 +28,6 @@ size_t round_up(size_t x) {
 /// Free space below which a short write means that the disk is full.
 constexpr uintmax_t scarce_bytes = uintmax_t{8} << 20;
 
-/// Returns ENOSPC instead of EIO if the disk is nearly full: LMDB reports every
-/// short write as EIO.
-int clarify(int rc, const fs::path& dir) {
-  if (rc != EIO)
-    return rc;
-  std::error_code code;
-  auto disk = fs::space(dir, code);
-  return !code && disk.available < scarce_bytes ? ENOSPC : rc;
-}
-
 /// Opens the files in *dir*. If the disk fills up while a new database is
 /// created, truncates it: LMDB would treat a half-written file as damaged
 /// forever.
@@ -53,6 +43,14 @@ int open_files(MDB_env* env, const fs::path& dir, unsigned flags) {
 }
 
 } // namespace
+
+int clarify_lmdb_code(int rc, const fs::path& dir) {
+  if (rc != EIO)
+    return rc;
+  std::error_code code;
+  auto disk = fs::space(dir, code);
+  return !code && disk.available < scarce_bytes ? ENOSPC : rc;
+}
 
 error newer_format(const fs::path& dir, uint32_t found, uint32_t known) {
   return {ec::corrupt_store,
@@ -250,7 +248,8 @@ result<> lmdb_env::write_once(const write_fun& fun, int& rc) {
     return done;
   if (rc == MDB_SUCCESS) {
     std::unique_lock commits{impl_->commit_lock};
-    rc = clarify(mdb_txn_commit(owner.release()), impl_->dir); // Frees it.
+    rc = clarify_lmdb_code(mdb_txn_commit(owner.release()),
+                           impl_->dir); // Frees it.
   }
   if (rc != MDB_SUCCESS)
     return txn.fail(rc, "commit");
@@ -259,18 +258,24 @@ result<> lmdb_env::write_once(const write_fun& fun, int& rc) {
   return ok();
 }
 
-result<> lmdb_env::copy_to(int fd) {
+result<> lmdb_env::expect_intact() {
   auto found = inspect({});
   if (!found)
     return found.as_failure();
   if (auto why = found.value().damage())
     return *why;
+  return ok();
+}
+
+result<> lmdb_env::copy_to(int fd) {
+  COPPICE_TRY(expect_intact());
   auto guard = impl_->map_lock.shared();
   if (auto why = impl_->refusal())
     return *why;
   auto rc = mdb_env_copyfd2(impl_->env, fd, MDB_CP_COMPACT);
   if (rc != MDB_SUCCESS)
-    return lmdb_error(clarify(rc, impl_->dir), "copy the database", impl_->dir);
+    return lmdb_error(clarify_lmdb_code(rc, impl_->dir), "copy the database",
+                      impl_->dir);
   return ok();
 }
 
@@ -285,7 +290,7 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
   auto known = options.format;
   // Read first: a folder written by a newer program must stay unchanged.
   std::optional<uint32_t> found;
-  auto have = read([&](const lmdb_txn& txn) -> result<> {
+  COPPICE_TRY(read([&](const lmdb_txn& txn) -> result<> {
     MDB_dbi dbi = 0;
     auto rc = mdb_dbi_open(txn.txn_, "meta", 0, &dbi);
     if (rc == MDB_NOTFOUND)
@@ -298,9 +303,7 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
     if (value.value() && value.value()->size() == sizeof(uint32_t))
       found = read_big_endian<uint32_t>(*value.value(), 0);
     return ok();
-  });
-  if (!have)
-    return have;
+  }));
   if (found && *found > known)
     return newer_format(impl_->dir, *found, known);
   auto dbi = open_table("meta");
@@ -312,8 +315,7 @@ result<> lmdb_env::check_format(const lmdb_options& options) {
   // A commit syncs the file, but not its name.
   if ((options.flags & MDB_NOSYNC) == 0)
     for (auto& folder : {impl_->dir, impl_->dir / ".."})
-      if (auto synced = sync_folder(folder); !synced)
-        return synced;
+      COPPICE_TRY(sync_folder(folder));
   return raise_format(options.new_format != 0 ? options.new_format : known);
 }
 

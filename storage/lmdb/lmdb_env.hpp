@@ -119,6 +119,10 @@ public:
   ///          the whole file finds any damage; nothing is written then.
   result<> copy_to(int fd);
 
+  /// Checks the whole file.
+  /// @returns `corrupt_store` for any damage.
+  result<> expect_intact();
+
   /// Stores another format.
   result<> raise_format(uint32_t x);
 

@@ -63,9 +63,9 @@ result<bool> lmdb_env::add_checksums() {
   };
   auto done = read(check_mark);
   if (done && is_due)
-    done = write([&](lmdb_txn& txn) {
-      auto advanced = advance_mark(txn);
-      return advanced ? check_mark(txn) : advanced;
+    done = write([&](lmdb_txn& txn) -> result<> {
+      COPPICE_TRY(advance_mark(txn));
+      return check_mark(txn);
     });
   if (!done)
     return done.as_failure();
@@ -124,8 +124,7 @@ result<> lmdb_env::advance_mark(lmdb_txn& txn) const {
   }
   mark = std::move(next);
   for (auto& x : batch.rows)
-    if (auto done = txn.put(x.table, x.key, x.value); !done)
-      return done;
+    COPPICE_TRY(txn.put(x.table, x.key, x.value));
   return txn.put(impl_->meta, checksum_mark_row_key, encode(mark));
 }
 

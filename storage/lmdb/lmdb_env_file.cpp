@@ -152,8 +152,7 @@ result<> lmdb_env::impl::reopen() {
   close();
   // Another process that reads the old file would share this lock file.
   ::unlink((dir / "lock.mdb").c_str());
-  if (auto opened = open(); !opened)
-    return opened;
+  COPPICE_TRY(open());
   MDB_txn* raw = nullptr;
   auto rc = mdb_txn_begin(env, nullptr, MDB_RDONLY, &raw);
   lmdb_txn_ptr txn{raw};

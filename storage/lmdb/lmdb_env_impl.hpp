@@ -12,12 +12,16 @@
 #include <optional>
 #include <vector>
 
-// Only for the implementation of `lmdb_env`.
+// Only for the implementation of `lmdb_env` and `lmdb_txn`.
 
 namespace coppice {
 
 /// Name of a compact copy that is being written.
 inline constexpr const char* lmdb_copy_name = "data.mdb.compact";
+
+/// Returns ENOSPC instead of EIO if the disk is nearly full: LMDB reports every
+/// short write as EIO.
+int clarify_lmdb_code(int rc, const std::filesystem::path& dir);
 
 struct lmdb_abort {
   void operator()(MDB_txn* x) const noexcept {

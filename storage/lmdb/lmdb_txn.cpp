@@ -104,14 +104,12 @@ result<std::optional<lmdb_row>> lmdb_cursor::find(std::string_view key) {
   if (!found || !txn_->mark_.exists()
       || (found.value() && found.value()->first == key))
     return found;
-  auto before = check_gap(key, found.value());
-  if (!before)
-    return before;
+  auto before = COPPICE_TRY(check_gap(key, found.value()));
   if (!found.value()) {
     checksum_.reset();
     return found;
   }
-  return go(before.value() ? MDB_NEXT : MDB_FIRST, {});
+  return go(before ? MDB_NEXT : MDB_FIRST, {});
 }
 
 result<std::optional<lmdb_row>>

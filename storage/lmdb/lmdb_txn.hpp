@@ -4,12 +4,14 @@
 #pragma once
 
 #include "runtime/error.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "storage/lmdb/lmdb_damage.hpp"
 #include "storage/lmdb/row_checksum.hpp"
 
 #include <lmdb.h>
 
 #include <filesystem>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +24,10 @@ namespace coppice {
 /// A key and its value. Both point into LMDB's map and are valid until the next
 /// write of the same transaction, or its end.
 using lmdb_row = std::pair<std::string_view, std::string_view>;
+
+/// Returns the value that a row gets in a copy; `nullopt` keeps its own.
+using lmdb_rewriter
+  = std::function<std::optional<std::string>(const lmdb_table&, lmdb_row)>;
 
 /// Turns the LMDB or system code *rc* into an error that says what was
 /// attempted, and in which folder.
@@ -199,6 +205,11 @@ public:
 
   /// Returns the number of rows in *table*.
   result<size_t> size(MDB_dbi table) const;
+
+  /// Writes all rows to a file without a name in *dir*, usable as `data.mdb`.
+  /// Unlike a copy of pages, it has no trace of a rewritten value.
+  result<unique_fd> copy_rows(const std::filesystem::path& dir,
+                              const lmdb_rewriter& rewrite) const;
 
   /// Returns the error for *rc* and records the code: that is how
   /// `lmdb_env::write` notices that the map is full.

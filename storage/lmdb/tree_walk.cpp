@@ -36,8 +36,8 @@ result<std::string> page_reader::read(uint64_t number, size_t bytes) const {
 }
 
 result<std::string> page_reader::read_page(uint64_t number) {
-  auto taken = take(number);
-  return taken ? read(number, page_bytes_) : taken.error();
+  COPPICE_TRY(take(number));
+  return read(number, page_bytes_);
 }
 
 result<std::string> page_reader::read_value(uint64_t number, size_t bytes) {
@@ -50,8 +50,7 @@ result<std::string> page_reader::read_value(uint64_t number, size_t bytes) {
       || *count > is_page_used_.size() - number)
     return bad_page(number, "is invalid");
   for (uint64_t i = 0; i < *count; ++i)
-    if (auto taken = take(number + i); !taken)
-      return taken.error();
+    COPPICE_TRY(take(number + i));
   all.value().erase(0, lmdb_pages::header_bytes);
   return all;
 }
@@ -81,8 +80,7 @@ result<std::optional<std::string>> tree_walk::run(std::string_view from,
   from_ = from;
   room_ = bytes;
   if (tree_.root != lmdb_pages::no_page)
-    if (auto done = visit_page(tree_.root, 1, {}); !done)
-      return done.error();
+    COPPICE_TRY(visit_page(tree_.root, 1, {}));
   // The table changes between steps, so only a complete walk can check the row
   // count.
   if (from.empty() && !rest_ && rows_ != tree_.rows)
@@ -93,11 +91,9 @@ result<std::optional<std::string>> tree_walk::run(std::string_view from,
 // NOLINTNEXTLINE(misc-no-recursion): `decode_tree` limits the depth.
 result<> tree_walk::visit_page(uint64_t number, unsigned depth,
                                key_range range) {
-  auto page = pages_->read_page(number);
-  if (!page)
-    return page.error();
+  auto page = COPPICE_TRY(pages_->read_page(number));
   auto is_leaf = depth == tree_.depth;
-  auto nodes = lmdb_pages::decode_page(page.value(), number, is_leaf);
+  auto nodes = lmdb_pages::decode_page(page, number, is_leaf);
   if (!nodes)
     return pages_->bad_page(number, "is invalid");
   auto& xs = *nodes;
@@ -108,10 +104,8 @@ result<> tree_walk::visit_page(uint64_t number, unsigned depth,
                     i + 1 == xs.size() ? range.upper : xs[i + 1].key};
     if (!below.upper.empty() && !order_.is_before(from_, below.upper))
       continue;
-    auto done = is_leaf ? visit_row(xs[i])
-                        : visit_page(xs[i].page.value_or(0), depth + 1, below);
-    if (!done)
-      return done;
+    COPPICE_TRY(is_leaf ? visit_row(xs[i])
+                        : visit_page(xs[i].page.value_or(0), depth + 1, below));
   }
   return ok();
 }
@@ -127,10 +121,8 @@ result<> tree_walk::visit_row(lmdb_pages::node x) {
   bytes_ += lmdb_pages::header_bytes + x.key.size() + x.value_bytes;
   if (!x.page)
     return (*visit_)(x);
-  auto value = pages_->read_value(*x.page, x.value_bytes);
-  if (!value)
-    return value.error();
-  x.value = value.value();
+  auto value = COPPICE_TRY(pages_->read_value(*x.page, x.value_bytes));
+  x.value = value;
   return (*visit_)(x);
 }
 

@@ -103,8 +103,7 @@ result<held_rows> lmdb_held_store::load() {
   auto done = env_.write([&](lmdb_txn& txn) -> result<> {
     // This may run twice.
     out = {};
-    if (auto loaded = load_requests(txn, out); !loaded)
-      return loaded;
+    COPPICE_TRY(load_requests(txn, out));
     return load_marks(txn, out);
   });
   if (!done)
@@ -125,11 +124,9 @@ result<> lmdb_held_store::load_requests(lmdb_txn& txn, held_rows& out) {
     x.number = *number;
     out.requests.push_back(std::move(x));
   };
-  if (auto done = for_each_record(txn, dbis_.request, take); !done)
-    return done;
+  COPPICE_TRY(for_each_record(txn, dbis_.request, take));
   for (auto& [key, value] : damaged) {
-    if (auto done = txn.put(dbis_.damaged, key, value); !done)
-      return done;
+    COPPICE_TRY(txn.put(dbis_.damaged, key, value));
     if (auto done = txn.erase(dbis_.request, key); !done)
       return done.as_failure();
   }
@@ -152,8 +149,7 @@ result<> lmdb_held_store::load_marks(lmdb_txn& txn, held_rows& out) {
     else
       orphans.emplace_back(key);
   };
-  if (auto done = for_each_record(txn, dbis_.delivered, take); !done)
-    return done;
+  COPPICE_TRY(for_each_record(txn, dbis_.delivered, take));
   for (auto& key : orphans)
     if (auto done = txn.erase(dbis_.delivered, key); !done)
       return done.as_failure();
@@ -163,8 +159,7 @@ result<> lmdb_held_store::load_marks(lmdb_txn& txn, held_rows& out) {
 result<> lmdb_held_store::write(const std::vector<held_change>& xs) {
   return env_.write([&](lmdb_txn& txn) -> result<> {
     for (auto& x : xs)
-      if (auto done = apply(txn, x); !done)
-        return done;
+      COPPICE_TRY(apply(txn, x));
     return ok();
   });
 }
@@ -176,9 +171,7 @@ result<> lmdb_held_store::apply(lmdb_txn& txn, const held_change& x) {
       if (auto done = txn.erase(table, key); !done)
         return done.as_failure();
   if (x.save)
-    if (auto done = txn.put(dbis_.request, key, x.save->SerializeAsString());
-        !done)
-      return done;
+    COPPICE_TRY(txn.put(dbis_.request, key, x.save->SerializeAsString()));
   if (!x.delivered)
     return ok();
   if (*x.delivered)

@@ -6,6 +6,7 @@
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/retry_policy.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/change_rows.hpp"
@@ -15,7 +16,6 @@
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_retry_rule.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -61,10 +61,13 @@ std::optional<std::string> kind_name_of(const table_view& view,
 
 } // namespace
 
-proto::TimeLimit time_limit_of(const table_view& view, const lease_view& x) {
+proto::TimeLimit time_limit_of(const table_view& view, const lease_view& x,
+                               spec_reader& specs) {
   auto out = time_limit_of(x.limits);
   assign_ref(*out.mutable_ref(), attempt_key{x.task, x.attempt});
   out.set_change(get_change_count(view));
+  if (auto spec = specs.read(view, x.task); spec && spec->has_exec())
+    *out.mutable_files()->mutable_excludes() = spec->exec().files().excludes();
   return out;
 }
 
@@ -120,6 +123,9 @@ locate_attempt(const table_view& view, const task_id& id, uint32_t attempt) {
       return std::pair{number, node->name()};
   }
   auto ended = get_attempt(view, id, number);
+  if (ended && ended->reason() == proto::REUSED)
+    return error{ec::not_found,
+                 "task " + to_string(id) + " was reused, so it ran on no node"};
   if (ended && ended->node().empty())
     return error{ec::not_found,
                  "task " + to_string(id) + " never ran, so it has no output"};
@@ -163,6 +169,7 @@ std::optional<stake> get_stake(const table_view& view, const attempt_key& key,
                   .again
                 && spec.retry().retry_on() != proto::RETRY_NEVER;
   auto whole = spec_reader{}.read(view, key.task);
+  out.task = key.task;
   out.ranks = std::max(row->gang().nodes(), 1u);
   out.ends_with_node = whole && whole->exec().ends_with_node();
   return out;

@@ -8,6 +8,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/gang_query.hpp"
+#include "storage/query/piece_query.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -63,10 +64,11 @@ std::optional<proto::Cause> cause_of_parts(const table_view& view,
     return std::nullopt;
   auto& [part, row] = *found;
   auto number = part.sequence - parts_of(id, whole).first.sequence;
-  auto step = is_piece(row) ? std::to_string(number)
+  auto step = is_piece(row) ? name_of_piece(row, number)
                             : peek_name(get_spec(view, part).value_or(""));
   proto::TaskLease piece;
-  spec_reader{}.describe_piece(view, part, piece);
+  if (row.piece_name().empty())
+    spec_reader{}.describe_piece(view, part, piece);
   return cause_in_part({to_string(id), step, is_piece(row), piece.item()},
                        find_any_cause(view, part, row));
 }

@@ -60,13 +60,11 @@ std::string why_no_checkpoint(const proto::TaskRow& row,
 
 result<proto::CheckpointReply>
 read_checkpoint(const table_view& view, const proto::CheckpointRequest& x) {
-  auto id = parse_task_id(x.id());
-  if (!id)
-    return id.error();
-  auto row = get_task(view, id.value());
+  auto id = COPPICE_TRY(parse_task_id(x.id()));
+  auto row = get_task(view, id);
   if (!row)
-    return no_such_task(id.value());
-  auto all = checkpoints_of(view, id.value());
+    return no_such_task(id);
+  auto all = checkpoints_of(view, id);
   auto found = std::ranges::find_if(all, [&](auto& y) {
     return x.attempt() == 0 || y.head.attempt() == x.attempt();
   });
@@ -77,8 +75,8 @@ read_checkpoint(const table_view& view, const proto::CheckpointRequest& x) {
   *out.mutable_head() = found->head;
   out.set_is_old(found->is_old);
   if (x.chunk() < found->head.chunks())
-    out.set_data(std::string{
-      get_chunk(view, id.value(), found->chunks, x.chunk()).value_or("")});
+    out.set_data(
+      std::string{get_chunk(view, id, found->chunks, x.chunk()).value_or("")});
   return out;
 }
 

@@ -9,6 +9,7 @@
 #include "runtime/service/service_settings.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/query/piece_query.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/failure_copies.hpp"
@@ -17,7 +18,6 @@
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/task_warnings.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -30,14 +30,26 @@ namespace {
 /// Maximum rows read for one reply, to keep read transactions short.
 constexpr uint32_t rows_for_files = 1'000;
 
-std::optional<proto::StoredTree> outputs_of(const table_view& view,
-                                            const task_id& id,
-                                            const proto::TaskRow& row) {
+/// Returns the outputs of a success, if they are stored and *query* may have
+/// them. Otherwise notes in *out* where they are.
+std::optional<proto::StoredTree>
+outputs_of(const table_view& view, const task_id& id, const proto::TaskRow& row,
+           const proto::OutputsRequest& query, proto::OutputsReply& out) {
   auto files = get_task_files(view, id);
-  if (row.state() != proto::SUCCEEDED || !files.has_outputs()
-      || files.outputs_attempt() != row.attempt())
+  auto is_stored
+    = files.has_outputs() && files.outputs_attempt() == row.attempt();
+  if (row.state() != proto::SUCCEEDED
+      || (!is_stored && files.unstored_attempt() != row.attempt())
+      || row.attempt() == 0)
     return std::nullopt;
-  return files.outputs();
+  if (is_stored
+      && (query.with_undeclared() || !files.outputs().is_undeclared()))
+    return files.outputs();
+  if (query.with_undeclared())
+    out.add_unstored()->set_id(to_string(id));
+  else
+    out.set_omits_undeclared(true);
+  return std::nullopt;
 }
 
 bool are_outputs_removed(const table_view& view, const task_id& id,
@@ -58,19 +70,22 @@ void add_inputs_of_services(const table_view& view,
 }
 
 void add_part_with_outputs(const table_view& view, const task_id& id,
-                           uint32_t number, proto::OutputsReply& out) {
-  auto row = get_task(view, id);
-  auto tree = row ? outputs_of(view, id, *row) : std::nullopt;
-  if (row && !tree && are_outputs_removed(view, id, *row))
+                           const proto::TaskRow& row, uint32_t number,
+                           const proto::OutputsRequest& query,
+                           proto::OutputsReply& out) {
+  auto unstored = out.unstored_size();
+  auto tree = outputs_of(view, id, row, query, out);
+  auto is_unstored = out.unstored_size() > unstored;
+  if (!tree && are_outputs_removed(view, id, row))
     out.set_is_removed(true);
-  // A job that was skipped may have the parts of an earlier round.
-  if (!tree && !(row && row->has_job() && row->state() != proto::SKIPPED))
+  if (!tree && !is_unstored
+      && (!row.has_job() || is_skipped_as_whole(view, id, row)))
     return;
-  auto spec = row->in_run() ? spec_reader{}.read(view, id) : std::nullopt;
-  if (!tree && spec && !uses_files(*spec))
+  auto spec = row.in_run() ? spec_reader{}.read(view, id) : std::nullopt;
+  if (!tree && spec && !query.with_undeclared() && !uses_files(*spec))
     return;
-  auto& part = *out.add_parts();
-  part.set_name(spec ? spec->name() : std::to_string(number));
+  auto& part = is_unstored ? *out.mutable_unstored(unstored) : *out.add_parts();
+  part.set_name(spec ? spec->name() : name_of_piece(row, number));
   part.set_id(to_string(id));
   if (tree)
     *part.mutable_tree() = std::move(*tree);
@@ -105,7 +120,7 @@ proto::SweepFilesReply list_objects(const table_view& view,
   proto::SweepFilesReply out;
   *out.mutable_head() = get_files_head(view);
   out.set_now_ms(get_time(view).state_ms);
-  out.set_keeps_marks(get_format(view) >= checksums_format);
+  out.set_keeps_marks(true); // For 0.13.
   if (x.has_chunks_after())
     for (auto& row :
          get_chunk_files(view, x.chunks_after(), max_message_objects))
@@ -146,8 +161,12 @@ proto::FileMarksReply list_marks(const table_view& view,
   for_each_task_files(view, x.after(), [&](auto key, auto& row) {
     std::vector trees{row.outputs().id(),         row.checkpoint(),
                       row.next_checkpoint(),      row.checkpoint_before(),
-                      row.checkpoint_discarded(), row.failure_tree()};
+                      row.checkpoint_discarded(), row.failure_tree(),
+                      row.running_part().tree(),  row.last_part().tree(),
+                      row.outputs_part().tree()};
     trees.insert(trees.end(), row.inputs().begin(), row.inputs().end());
+    for (auto& log : row.logs())
+      trees.push_back(log.tree().id());
     return add(key, row.ByteSizeLong(), trees);
   });
   return out;
@@ -155,40 +174,42 @@ proto::FileMarksReply list_marks(const table_view& view,
 
 result<proto::OutputsReply> find_outputs(const table_view& view,
                                          const proto::OutputsRequest& x) {
-  auto id = parse_task_id(x.id());
-  if (!id)
-    return id.error();
-  auto row = get_task(view, id.value());
+  auto id = COPPICE_TRY(parse_task_id(x.id()));
+  auto row = get_task(view, id);
   if (!row)
-    return no_such_task(id.value());
+    return no_such_task(id);
   proto::OutputsReply out;
   out.set_has_succeeded(row->state() == proto::SUCCEEDED);
-  out.set_warning(warning_of_task(view, id.value(), *row));
+  out.set_warning(warning_of_task(view, id, *row));
   out.set_has_pieces(row->has_job() && !row->job().flow());
-  if (auto tree = outputs_of(view, id.value(), *row))
+  if (auto tree = outputs_of(view, id, *row, x, out))
     *out.mutable_tree() = std::move(*tree);
-  if (auto files = get_task_files(view, id.value());
-      has_failed(row->state()) && files.has_outputs())
+  if (auto files = get_task_files(view, id);
+      has_failed(row->state()) && files.has_outputs()
+      && (x.with_undeclared() || !files.outputs().is_undeclared()))
     *out.mutable_partial() = files.outputs();
-  out.set_is_removed(are_outputs_removed(view, id.value(), *row));
-  if (auto saved = get_checkpoint(view, id.value());
+  out.set_is_removed(are_outputs_removed(view, id, *row));
+  if (auto saved = get_checkpoint(view, gang_of(id, *row));
       saved && !saved->tree().empty())
     out.set_checkpoint_bytes(saved->size() + saved->before().size());
-  if (auto copy = get_failure_copy(view, id.value()))
+  if (auto copy = get_failure_copy(view, id))
     out.set_checkpoint_bytes(out.checkpoint_bytes() + copy->head().size());
-  if (!row->has_job() || row->state() == proto::SKIPPED)
+  if (!row->has_job() || is_skipped_as_whole(view, id, *row))
     return out;
-  if (out.has_pieces() && get_change(view, id.value()).has_other_outputs()) {
-    auto spec
-      = spec_reader{}.read(view, id.value()).value_or(proto::TaskSpec{});
+  if (out.has_pieces() && get_change(view, id).has_other_outputs()) {
+    auto spec = spec_reader{}.read(view, id).value_or(proto::TaskSpec{});
     *out.mutable_required() = spec.exec().files().outputs();
     out.set_succeeded(row->job().succeeded());
   }
-  auto parts = parts_of(id.value(), *row);
+  auto parts = parts_of(id, *row);
   auto first = std::min(x.after(), parts.count);
   auto end = std::min(first + rows_for_files, parts.count);
+  // Nobody has checked the pieces that a skipped job has from earlier rounds.
+  auto min_round = row->state() == proto::SKIPPED ? row->attempt() : 0;
   for (auto i = first; i < end; ++i)
-    add_part_with_outputs(view, parts.at(i), i, out);
+    if (auto part = get_task(view, parts.at(i));
+        part && part->round() >= min_round)
+      add_part_with_outputs(view, parts.at(i), *part, i, x, out);
   out.set_next(end < parts.count ? end : 0);
   return out;
 }

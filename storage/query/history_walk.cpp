@@ -4,6 +4,9 @@
 #include "storage/query/history_walk.hpp"
 
 #include "runtime/task/task_state.hpp"
+#include "runtime/trigger/firing.hpp"
+#include "storage/rows/change_rows.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
 #include <algorithm>
@@ -63,6 +66,7 @@ history_step history_walk::step(const table_view& view, int64_t now_ms,
   while (!left.is_spent()) {
     if (walk_on(view, now_ms, left, out))
       continue;
+    out.kept = std::move(kept_);
     restart();
     out.finished = true;
     break;
@@ -89,13 +93,54 @@ bool history_walk::walk_on(const table_view& view, int64_t now_ms, budget& left,
                     >= limits_.keep_for(id.product, x).count();
       };
       auto whole = get_whole(view, id, row);
-      if (!whole || is_due(*whole)) {
+      if (whole && !is_due(*whole))
+        return !left.is_spent();
+      if (whole && row.parent() != 0 && limits_.keeps_results
+          && !leaving_.contains(outermost_of(view, id))) {
+        if (auto job = is_piece(row) ? get_parent(view, id, row) : std::nullopt)
+          after_ = parts_of(job_of(id, row), *job).last();
+        return after_ == id && !left.is_spent();
+      }
+      if (row.parent() != 0 || !stays(view, id, row, now_ms, left, out)) {
+        if (row.parent() == 0 && (row.has_job() || row.has_gang()))
+          leaving_.insert(id);
         out.due.push_back(id);
         --left.ids;
       }
       return !left.is_spent();
     });
   return found;
+}
+
+bool history_walk::stays(const table_view& view, const task_id& id,
+                         const proto::TaskRow& row, int64_t now_ms,
+                         budget& left, history_step& out) {
+  auto own = limits_.of_successes.find(id.product);
+  if (!limits_.keeps_results
+      || (own != limits_.of_successes.end()
+          && now_ms - row.changed_ms() >= own->second.count()))
+    return false;
+  auto found = measure_results(view, id, row);
+  left.rows -= std::min(left.rows, found.rows_read);
+  auto spec = found.exist ? spec_reader{}.read(view, id) : std::nullopt;
+  // The results in a private queue are for the process that submitted them.
+  if (!spec || !spec->queue().empty())
+    return false;
+  if (auto& quota = quotas_[id.product]; quota.bytes > 0) {
+    auto bytes = found.space.total(quota.input_bytes);
+    quota.bytes -= std::min(quota.bytes, bytes);
+    out.freed[id.product] += bytes - found.space.row_bytes;
+    return false;
+  }
+  kept_[id.product] += found.space;
+  // The key of a firing outlives its run anyway.
+  if (auto& key = spec->idempotency_key();
+      !key.empty() && day_of_firing(key).empty()
+      && find_key(view, id.product, key) == id) {
+    out.expired_keys.push_back(id);
+    --left.ids;
+  }
+  return true;
 }
 
 std::chrono::milliseconds history_pause(std::chrono::milliseconds keep) {

@@ -6,12 +6,14 @@
 #include "proto/command.pb.h"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/task/task_id.hpp"
+#include "storage/query/stored_results.hpp"
 #include "storage/tables/table_view.hpp"
 
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <vector>
 
 namespace coppice {
@@ -33,6 +35,9 @@ struct history_limits {
   std::chrono::milliseconds dedupe_window{0};
   /// Replaces *keep* for the successful tasks of these products.
   std::map<uint32_t, std::chrono::milliseconds> of_successes{};
+  /// Whether tasks with stored results stay longer, until their space is
+  /// needed. A product's own history limits that.
+  bool keeps_results = false;
 
   /// Sets *of_successes*.
   void set_products(const limits_by_product& xs);
@@ -48,6 +53,13 @@ struct history_limits {
   std::chrono::milliseconds shortest() const;
 };
 
+/// How much a walk removes of the tasks that a product keeps for their results.
+struct removal_quota {
+  uint64_t bytes = 0;
+  /// The size that is assumed for the inputs of a task.
+  uint64_t input_bytes = 0;
+};
+
 /// Result of a step.
 struct history_step {
   /// Tasks that ended long enough ago, ordered by id.
@@ -55,6 +67,16 @@ struct history_step {
 
   /// The walk is complete; the next step starts over.
   bool finished = false;
+
+  /// Tasks that stay for their results, and still have their idempotency keys.
+  std::vector<task_id> expired_keys{};
+
+  /// For each product: the space in the store of files that *due* has because
+  /// of its `removal_quota`.
+  std::map<uint32_t, uint64_t> freed{};
+
+  /// With *finished*: the tasks that stay for their results, by product.
+  std::map<uint32_t, task_space> kept{};
 };
 
 /// Walks in steps over the tasks of a shard to find those that ended long
@@ -86,9 +108,23 @@ public:
     limits_ = std::move(xs);
   }
 
+  /// Makes this walk remove the oldest results of some products.
+  void set_quotas(std::map<uint32_t, removal_quota> xs) {
+    quotas_ = std::move(xs);
+  }
+
   /// Makes the next step start over.
   void restart() noexcept {
     after_ = {};
+    quotas_.clear();
+    kept_.clear();
+    leaving_.clear();
+  }
+
+  // -- properties -------------------------------------------------------------
+
+  bool has_begun() const noexcept {
+    return after_ != task_id{};
   }
 
 private:
@@ -112,12 +148,25 @@ private:
   bool walk_on(const table_view& view, int64_t now_ms, budget& left,
                history_step& out);
 
+  /// Decides whether a task that is due, and part of no other, stays for its
+  /// results.
+  bool stays(const table_view& view, const task_id& id,
+             const proto::TaskRow& row, int64_t now_ms, budget& left,
+             history_step& out);
+
   // -- member variables -------------------------------------------------------
 
   history_limits limits_;
 
   /// Position at which the last step ended.
   task_id after_;
+
+  std::map<uint32_t, removal_quota> quotas_;
+
+  std::map<uint32_t, task_space> kept_;
+
+  /// The tasks with parts that this walk has returned.
+  std::set<task_id> leaving_;
 };
 
 /// Returns the pause between two walks: a small part of the time that tasks are

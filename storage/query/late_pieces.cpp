@@ -5,9 +5,9 @@
 
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/newest_walk.hpp"
 #include "storage/query/task_assembly.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 

@@ -8,13 +8,11 @@
 #include "runtime/health/node_card.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/trigger/firing.hpp"
-#include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -104,33 +102,24 @@ void add_member_concerns(const table_view& view, proto::CredentialsReply& out) {
   if (!shared.empty())
     add(proto::Concern::NOTICE,
         shared
-          + " has no worker.user, or runs an older version: it gets no work of "
-            "members, and commands that operators run there may gain admin "
-            "rights");
+          + " has no worker.user: it gets no work of members, and commands "
+            "that operators run there may gain admin rights");
 }
 
 std::vector<proto::Request> requests_to_stop(const table_view& view,
                                              const std::string& owner) {
   std::vector<proto::Request> out;
-  for (auto kind : {definition_kind::flow, definition_kind::trigger})
-    for_each_definition(view, kind, "", [&](auto& row) {
-      if (row.owner() != owner
-          || !(row.has_trigger() || row.flow().has_trigger()))
-        return true;
-      auto trigger = trigger_in(row);
-      proto::DefinitionCommand x;
-      if (!row.paused())
-        x.add_pause(trigger.name());
-      // Whoever takes the trigger over must not run the owner's events.
-      if (!trigger.schedule().on().empty()
-          && get_format(view) >= safe_defaults_format)
-        x.add_discard(trigger.name());
-      if (x.ByteSizeLong() > 0)
-        *out.emplace_back().mutable_change_flows()->mutable_change() = x;
-      return true;
-    });
+  auto person = get_person(view, owner);
+  auto has_left = person.is_member() && person.is_revoked();
+  proto::DefinitionCommand x;
+  for (auto& row : get_triggers_of(view, owner))
+    // For 0.13: there, the revocation itself pauses nothing.
+    if (row.paused() || has_left)
+      x.add_pause(trigger_in(row).name());
+  if (x.pause_size() > 0)
+    *out.emplace_back().mutable_change_flows()->mutable_change() = x;
   for (auto& row : get_services(view))
-    if (row.spec().run_as().owner() == owner && !row.stopped()
+    if (has_left && row.spec().run_as().owner() == owner && !row.stopped()
         && !row.removed())
       out.emplace_back().mutable_service()->set_stop(row.spec().name());
   return out;
@@ -139,11 +128,7 @@ std::vector<proto::Request> requests_to_stop(const table_view& view,
 result<proto::TokenRole> role_of_attempt(const table_view& view,
                                          const proto::CheckTokenReply& x) {
   auto person = get_person(view, x.owner());
-  auto credential = x.owner().empty() || !person.name().empty()
-                      ? std::nullopt
-                      : get_credential(view, x.owner());
-  if (person.is_revoked()
-      || (credential && is_revoked(get_trust(view), credential->holder())))
+  if (is_revoked_person(view, x.owner()))
     return error{ec::forbidden, "the owner of this task is revoked"};
   // Other people's commands could have read the token.
   if (runs_apart(person) && !x.runs_apart())

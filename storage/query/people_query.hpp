@@ -34,8 +34,9 @@ bool has_member_workers(const table_view& view);
 /// Adds warnings about nodes that break the isolation of members.
 void add_member_concerns(const table_view& view, proto::CredentialsReply& out);
 
-/// Returns the requests that pause the triggers and stop the services of
-/// *owner*.
+/// Returns the requests that follow the revocation of *owner*. They make the
+/// trigger scheduler and the nodes notice the paused triggers, and stop the
+/// services of a member.
 std::vector<proto::Request> requests_to_stop(const table_view& view,
                                              const std::string& owner);
 

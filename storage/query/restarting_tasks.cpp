@@ -3,7 +3,7 @@
 
 #include "storage/query/restarting_tasks.hpp"
 
-#include "runtime/task/by_product.hpp"
+#include "runtime/lease/by_product.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "storage/rows/task_tables.hpp"
 

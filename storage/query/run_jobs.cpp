@@ -6,6 +6,7 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/spelling.hpp"
 #include "storage/query/newest_walk.hpp"
+#include "storage/query/task_assembly.hpp"
 #include "storage/rows/spec_reader.hpp"
 
 #include <utility>
@@ -43,18 +44,9 @@ void run_jobs::reopen(const proto::TaskRow& run, const proto::TaskRow& row,
                  || row.reason() == proto::LEFT_OUT;
   auto is_wanted
     = row.wish() != proto::NO_WISH || (!is_well && !run.job().only());
-  if (run.state() != proto::LEASED || row.round() == run.attempt()
-      || !has_ended(row.state()) || !is_wanted)
-    return;
-  out.set_state(proto::WAITING);
-  out.set_reason(proto::AFTER_OTHERS);
-  out.clear_error();
-  out.clear_cause();
-  out.clear_cause_id();
-  out.clear_cause_path();
-  out.clear_result();
-  out.clear_result_lost();
-  out.clear_progress();
+  if (run.state() == proto::LEASED && row.round() != run.attempt()
+      && has_ended(row.state()) && is_wanted)
+    show_as_waiting(out);
 }
 
 void run_jobs::describe(const table_view& view, const task_id& id,

@@ -16,6 +16,9 @@ namespace coppice {
 proto::Task assemble(const table_view& view, const task_id& id,
                      const proto::TaskRow& row);
 
+/// Hides the end of a job or piece that will get another turn.
+void show_as_waiting(proto::Task& out);
+
 /// Adds the name and command of a task.
 void name_work(const table_view& view, const task_id& id, spec_reader& specs,
                proto::Task& out);

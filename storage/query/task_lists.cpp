@@ -11,12 +11,13 @@
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/newest_walk.hpp"
+#include "storage/query/piece_query.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/task_assembly.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/failed_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -57,8 +58,9 @@ bool selected(const table_view& view, const proto::ListRequest& what,
 
 /// Returns whether a task matches the *text* that a user searches for.
 bool is_about(const proto::Task& x, std::string_view text) {
-  for (auto* said : {&x.id(), &x.product(), &x.name(), &x.command(),
-                     &x.progress().message(), &x.error().message(), &x.cause()})
+  for (auto* said :
+       {&x.id(), &x.product(), &x.name(), &x.piece_name(), &x.command(),
+        &x.progress().message(), &x.error().message(), &x.cause()})
     if (mentions(*said, text))
       return true;
   return false;
@@ -268,14 +270,19 @@ void list_jobs(const table_view& view, const task_id& run,
 }
 
 /// Lists the parts of a task.
+/// @param only See `ListRequest.piece`.
 void list_parts(const table_view& view, const task_id& whole,
-                const task_id& after, page_filler& page,
-                proto::ListReply& out) {
+                const std::string& only, const task_id& after,
+                page_filler& page, proto::ListReply& out) {
   auto row = get_task(view, whole);
-  if (row && row->job().flow())
+  if (!row || parts_of(whole, *row).count == 0)
+    return;
+  if (row->job().flow())
     list_jobs(view, whole, *row, after, page, out);
-  else if (row && parts_of(whole, *row).count > 0)
+  else if (only.empty())
     list_pieces(view, parts_of(whole, *row), after, page, out);
+  else if (auto piece = find_piece_by_path(view, whole, *row, only))
+    list_pieces(view, {*piece, 1}, after, page, out);
 }
 
 /// A run and the time for which it was scheduled.
@@ -362,7 +369,7 @@ void list_tasks(const table_view& view, const proto::ListRequest& what,
   if (what.limited_beside() > 0)
     return list_limited(view, *product, what.limited_beside(), out);
   if (auto whole = parse_task_id(what.of()))
-    return list_parts(view, whole.value(), after, page, out);
+    return list_parts(view, whole.value(), what.piece(), after, page, out);
   const task_source tasks{view, filter_for(view, what)};
   for (auto& end : get_last_ids(view, *product))
     for (auto last = std::max(after, {end.product, end.binding, 0});

@@ -7,16 +7,19 @@
 #include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/cause_query.hpp"
 #include "storage/query/gang_query.hpp"
 #include "storage/query/late_pieces.hpp"
+#include "storage/query/piece_query.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/task_assembly.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/work_rows.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -61,7 +64,7 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   out.set_queued(row.job().queued_ms() != 0);
   // Uses the stored offset from state time to the date. The current offset
   // would shift the result after each outage.
-  if (row.leased_ms() != 0 && !out.queued())
+  if (row.leased_ms() != 0 && !out.queued() && row.reason() != proto::REUSED)
     out.set_began_ms(row.leased_ms()
                      + (row.leased_ms() == row.submitted_ms()
                           ? row.submitted_shift_ms()
@@ -70,6 +73,7 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
     out.set_due_ms(to_date(view, row.due_ms()));
   out.set_cancel_requested(row.cancel_requested());
   out.set_owner(row.owner());
+  out.set_piece_name(row.piece_name());
   *out.mutable_actions() = row.actions();
 }
 
@@ -81,7 +85,8 @@ std::string parts_text(const proto::JobRow& job, const proto::Pieces& parts) {
   return std::to_string(job.succeeded()) + " of " + std::to_string(job.pieces())
          + (job.flow() ? " jobs, " : " pieces, ") + std::to_string(job.leased())
          + " running, " + std::to_string(job.failed()) + " failed"
-         + count_text(parts.skipped(), " skipped");
+         + count_text(parts.skipped(), " skipped")
+         + count_text(parts.reused(), " reused");
 }
 
 /// Adds the progress of a distributed job or a run.
@@ -89,12 +94,17 @@ void add_parts(const table_view& view, const task_id& id,
                const proto::TaskRow& row, proto::Task& out) {
   out.set_warning(row.warning());
   auto& job = row.job();
+  if (job.has_turns() && is_skipped_as_whole(view, id, row))
+    return;
   auto& parts = *(job.flow() ? out.mutable_jobs() : out.mutable_pieces());
   parts.set_count(job.pieces());
   parts.set_running(job.leased());
   parts.set_succeeded(job.succeeded());
   parts.set_failed(job.failed());
   parts.set_skipped(job.skipped() + job.blocked());
+  parts.set_reused(job.reused());
+  if (job.has_turns())
+    parts.set_undecided(job.pieces() - std::min(job.begun(), job.pieces()));
   parts.set_first(to_string(parts_of(id, row).first));
   if (row.state() == proto::WAITING)
     return;
@@ -117,6 +127,15 @@ void add_gang(const task_id& id, const proto::TaskRow& row, proto::Task& out) {
   // No report says so, because rank 0 has ended.
   if (row.gang().has_own_end())
     out.set_state(proto::RUNNING);
+}
+
+void add_origin(const table_view& view, const task_id& id,
+                const proto::TaskRow& row, proto::Task& out) {
+  auto origin = origin_of(view, id, row);
+  auto key = to_attempt_key(origin.task(), origin.attempt());
+  out.set_reused_from(to_string(key.task));
+  if (get_attempt(view, key.task, key.attempt))
+    out.set_reused_attempt(key.attempt);
 }
 
 /// Adds the outcome of the latest attempt, or where it runs.
@@ -241,7 +260,7 @@ void warn_of_old_outputs(proto::Task& x) {
         && describes_option(y.what(), "output"))
       return x.set_warning(
         "its attempt began before the outputs were changed, and stored the old "
-        "ones; for a day, 'coppice get "
+        "ones; 'coppice get "
         + x.id() + " --attempt=last' finds other files");
 }
 
@@ -268,6 +287,15 @@ std::string describe_node_rule(const table_view& view, const task_id& id,
          + cause_in_attempt({}, last, describe_failure(last)).text();
 }
 
+/// Returns whether a job of a run may still decide on its pieces.
+bool gives_turns(const table_view& view, const task_id& id,
+                 const proto::TaskRow& job) {
+  if (!has_ended(job.state()) || job.wish() == proto::NO_WISH)
+    return !has_ended(job.state());
+  auto run = get_task(view, outermost_of(view, id));
+  return run && !has_ended(run->state());
+}
+
 void add_cause(proto::Cause x, proto::Task& out) {
   out.set_cause(std::move(*x.mutable_text()));
   out.set_cause_id(std::move(*x.mutable_id()));
@@ -286,6 +314,8 @@ proto::Task assemble(const table_view& view, const task_id& id,
     out.set_kind(task_class->kind());
   copy_row(view, row, out);
   add_latest(view, id, row, out);
+  if (row.state() == proto::SUCCEEDED && row.reason() == proto::REUSED)
+    add_origin(view, id, row, out);
   if (row.has_node_rule() && row.state() == proto::WAITING)
     out.set_node_wait(describe_node_rule(view, id, row));
   if (has_ended(row.state()) && row.state() != proto::SUCCEEDED)
@@ -300,10 +330,28 @@ proto::Task assemble(const table_view& view, const task_id& id,
     return out;
   auto parent = job_of(id, row);
   out.set_parent(to_string(parent));
-  if (auto job = is_piece(row) ? get_parent(view, id, row) : std::nullopt)
-    out.set_piece(static_cast<uint32_t>(
-      id.sequence - parts_of(parent, *job).first.sequence));
+  auto job = is_piece(row) ? get_parent(view, id, row) : std::nullopt;
+  if (!job)
+    return out;
+  out.set_piece(
+    static_cast<uint32_t>(id.sequence - parts_of(parent, *job).first.sequence));
+  if (row.wish() != proto::NO_WISH && gives_turns(view, parent, *job))
+    show_as_waiting(out);
   return out;
+}
+
+void show_as_waiting(proto::Task& out) {
+  out.set_state(proto::WAITING);
+  out.set_reason(proto::AFTER_OTHERS);
+  out.clear_error();
+  out.clear_cause();
+  out.clear_cause_id();
+  out.clear_cause_path();
+  out.clear_result();
+  out.clear_result_lost();
+  out.clear_progress();
+  out.clear_reused_from();
+  out.clear_reused_attempt();
 }
 
 void name_work(const table_view& view, const task_id& id, spec_reader& specs,
@@ -319,6 +367,13 @@ void name_work(const table_view& view, const task_id& id, spec_reader& specs,
     out.set_name(piece->name());
     out.set_command(peek_command(piece->SerializeAsString()));
   }
+}
+
+int64_t submit_date(const table_view& view, const task_id& id) {
+  auto row = get_task(view, outermost_of(view, id));
+  return row ? std::min(row->submitted_ms() + row->submitted_shift_ms(),
+                        to_date(view, row->submitted_ms()))
+             : 0;
 }
 
 int64_t removal_date(const table_view& view, const task_id& id,
@@ -372,6 +427,9 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
                        ? std::nullopt
                        : cause_in_gang(view, id, *row, attempt))
       *attempt.mutable_cause() = std::move(*cause);
+    // Keeps the reply small; a `LogRequest` still reads that output.
+    if (attempt.has_output() && row->attempt() - attempt.number() >= 10)
+      attempt.mutable_output()->clear_data();
     *out.add_attempts() = std::move(attempt);
   }
   warn_of_old_outputs(out);

@@ -5,11 +5,11 @@
 
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/lease/worker_key.hpp"
 #include "runtime/spec/submission.hpp"
 #include "runtime/task/attempt_key.hpp"
 #include "runtime/task/clocks.hpp"
 #include "runtime/task/task_id.hpp"
-#include "runtime/task/worker_key.hpp"
 #include "storage/query/history_walk.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/tables/table_view.hpp"
@@ -39,6 +39,10 @@ result<proto::Task> read_task(const table_view& view, const task_id& id,
 /// have ended.
 int64_t removal_date(const table_view& view, const task_id& id,
                      const history_limits& limits);
+
+/// Returns when the task, or the outermost one that contains it, was submitted.
+/// If the leader's clock has been set since, returns the earlier reading.
+int64_t submit_date(const table_view& view, const task_id& id);
 
 /// Called for each task of a list before its state is checked: adds what only
 /// the leader's memory knows.
@@ -74,8 +78,11 @@ struct lease_view {
   std::optional<task_id> gang;
 };
 
-/// Returns the time limit of a lease, for its worker.
-proto::TimeLimit time_limit_of(const table_view& view, const lease_view& x);
+class spec_reader;
+
+/// Returns the time limit and the excludes of a lease, for its worker.
+proto::TimeLimit time_limit_of(const table_view& view, const lease_view& x,
+                               spec_reader& specs);
 
 /// Returns all leases.
 std::vector<lease_view> get_leases(const table_view& view);
@@ -115,6 +122,8 @@ struct stake {
   bool ends_with_node = false;
   /// Number of ranks that lose their work with it.
   uint32_t ranks = 1;
+  /// The task that would start again: for a rank, its gang.
+  task_id task{};
 };
 
 /// Returns the stake of *key*, if that is the task's latest attempt.

@@ -34,14 +34,19 @@ bool has_labels_for(const proto::Hello& x, const proto::ClassRow& needs) {
     });
 }
 
-bool waits_for_node(const table_view& view, const task_id& id,
-                    const proto::TaskRow& row) {
+/// Returns the nodes whose unsaved work a task waits for.
+std::vector<std::string> awaited_nodes(const table_view& view,
+                                       const task_id& id,
+                                       const proto::TaskRow& row) {
   auto last = row.state() == proto::WAITING
                   && row.reason() == proto::NODE_STOPPED && row.due_ms() != 0
                   && row.due_ms() != never_due_ms
                 ? get_attempt(view, id, row.attempt())
                 : std::nullopt;
-  return last && last->has_unsaved_work();
+  if (!last || !last->has_unsaved_work())
+    return {};
+  return is_in_gang(row) ? nodes_with_work(view, id, row)
+                         : std::vector{last->node()};
 }
 
 } // namespace
@@ -106,34 +111,40 @@ std::vector<attempt_key> undelivered_for_offers(const table_view& view,
   return out;
 }
 
-proto::WakeCommand end_waits_for(const table_view& view,
-                                 const std::set<std::string>& nodes,
-                                 int64_t until_ms) {
-  std::set<uint32_t> numbers;
-  for (auto& name : nodes)
-    if (auto node = find_node(view, name))
-      numbers.insert(node->number);
+proto::WakeCommand
+end_waits_for(const table_view& view, const std::set<std::string>& nodes,
+              int64_t until_ms,
+              const std::function<bool(const std::string&)>& is_connected) {
   proto::WakeCommand out;
   out.set_ends_node_wait(true);
-  for (auto& x : get_due(view, until_ms, max_offer_rows))
-    if (auto row = get_task(view, x.id); row && numbers.contains(row->node())
-                                         && waits_for_node(view, x.id, *row))
+  for (auto& x : get_due(view, until_ms, max_offer_rows)) {
+    auto awaited = awaited_nodes(
+      view, x.id, get_task(view, x.id).value_or(proto::TaskRow{}));
+    auto ends_wait = [&](auto& node) {
+      return nodes.contains(node)
+             && (!is_connected(node)
+                 || std::ranges::all_of(awaited, is_connected));
+    };
+    if (std::ranges::any_of(awaited, ends_wait))
       assign_ref(*out.add_ids(), x.id);
+  }
   return out;
 }
 
 std::string explain_node_wait(const table_view& view, const proto::Task& x) {
   auto id = parse_task_id(x.id());
   auto row = id ? get_task(view, id.value()) : std::nullopt;
-  auto node = row && waits_for_node(view, id.value(), *row)
-                ? get_node(view, row->node())
-                : std::nullopt;
-  if (!node)
+  auto nodes
+    = row ? awaited_nodes(view, id.value(), *row) : std::vector<std::string>{};
+  if (nodes.size() > 1)
+    return "it waits for the nodes of its ranks, which have progress that is "
+           "not in the file store yet; draining one that is away ends the wait";
+  if (nodes.empty())
     return {};
-  return "it waits for node " + node->name()
+  return "it waits for node " + nodes[0]
          + ", which has progress that is not in the file store yet; 'coppice "
            "drain "
-         + node->name() + "' ends the wait";
+         + nodes[0] + "' ends the wait";
 }
 
 } // namespace coppice

@@ -10,6 +10,7 @@
 #include "storage/tables/table_view.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
@@ -32,11 +33,13 @@ std::vector<attempt_key> undelivered_for_offers(const table_view& view,
                                                 const proto::Hello& x);
 
 /// Returns a command that wakes the tasks that wait for any of *nodes* to
-/// return with their unsaved work.
+/// return with their unsaved work. A gang waits until all its nodes are
+/// connected, unless one of *nodes* is not, and so is written off.
 /// @param until_ms State time by which all such waits end.
-proto::WakeCommand end_waits_for(const table_view& view,
-                                 const std::set<std::string>& nodes,
-                                 int64_t until_ms);
+proto::WakeCommand
+end_waits_for(const table_view& view, const std::set<std::string>& nodes,
+              int64_t until_ms,
+              const std::function<bool(const std::string&)>& is_connected);
 
 /// Explains to users that a task waits for a node; empty if it does not.
 std::string explain_node_wait(const table_view& view, const proto::Task& x);

@@ -12,7 +12,6 @@ using namespace row_codec;
 
 namespace {
 
-constexpr std::string_view cluster_id_key = "cluster_id";
 constexpr std::string_view open_cluster_key = "cluster_is_open";
 
 } // namespace

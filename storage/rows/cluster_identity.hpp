@@ -9,6 +9,9 @@
 
 namespace coppice {
 
+/// The key of `cluster_identity::id` in the table `meta`.
+inline constexpr std::string_view cluster_id_key = "cluster_id";
+
 /// What distinguishes clusters of the same name. A restore keeps it.
 struct cluster_identity {
   /// Returns whether a node that remembers the id *other* belongs here.

@@ -4,6 +4,7 @@
 #include "storage/rows/codec.hpp"
 
 #include "runtime/key_codec.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <array>
 

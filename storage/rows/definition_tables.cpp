@@ -3,6 +3,7 @@
 
 #include "storage/rows/definition_tables.hpp"
 
+#include "runtime/text/message_text.hpp"
 #include "storage/rows/codec.hpp"
 
 #include <string>
@@ -101,7 +102,8 @@ void for_each_definition_behind(
 }
 
 void put_definition(table_view& view, const proto::DefinitionRow& x) {
-  put_message(view, table::definition, definition_key(x), x);
+  // A definition has maps, and all replicas must store the same bytes.
+  view.put(table::definition, definition_key(x), canonical_bytes(x));
 }
 
 bool has_definition(const table_view& view, definition_kind what,

@@ -18,6 +18,8 @@ constexpr std::string_view files_group_key = "files_group";
 
 constexpr std::string_view files_head_key = "files";
 
+constexpr std::string_view freed_files_key = "freed_files";
+
 /// Each erasure costs a row of the overlay, even if there is nothing to erase.
 void erase_if_there(table_view& view, table where, std::string_view key) {
   if (view.get(where, key))
@@ -62,6 +64,15 @@ void for_each_task_files(
     if (!x || !fun(key, *x))
       return;
   }
+}
+
+proto::FreedFiles get_freed_files(const table_view& view) {
+  return get_message<proto::FreedFiles>(view, table::meta, freed_files_key)
+    .value_or(proto::FreedFiles{});
+}
+
+void put_freed_files(table_view& view, const proto::FreedFiles& x) {
+  put_message(view, table::meta, freed_files_key, x);
 }
 
 proto::FilesHead get_files_head(const table_view& view) {

@@ -39,6 +39,10 @@ void for_each_task_files(
   const table_view& view, std::string_view after,
   const std::function<bool(std::string_view, const proto::TaskFilesRow&)>& fun);
 
+proto::FreedFiles get_freed_files(const table_view& view);
+
+void put_freed_files(table_view& view, const proto::FreedFiles& x);
+
 // -- in the group "files" -----------------------------------------------------
 
 proto::FilesHead get_files_head(const table_view& view);

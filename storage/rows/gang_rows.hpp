@@ -6,6 +6,8 @@
 #include "storage/rows/task_tables.hpp"
 
 #include <optional>
+#include <string>
+#include <utility>
 #include <vector>
 
 namespace coppice {
@@ -19,6 +21,13 @@ std::vector<task_id> ranks_of(const task_id& id, const proto::TaskRow& row,
 /// rank 0 has ended, until the other ranks have.
 inline bool holds_lease(const proto::TaskRow& x) {
   return x.state() == proto::LEASED && !x.has_job() && !x.gang().has_own_end();
+}
+
+/// Returns the node of an attempt; for a gang, that of the rank that decided.
+inline const std::string& deciding_node(const proto::Attempt& x) {
+  return std::cmp_less(x.deciding_rank(), x.nodes_size())
+           ? x.nodes(static_cast<int>(x.deciding_rank()))
+           : x.node();
 }
 
 /// Refuses a request about a rank that only its whole gang can take.

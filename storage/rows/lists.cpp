@@ -45,10 +45,20 @@ std::optional<proto::TaskRow> get_parent(const table_view& view,
   return found;
 }
 
+std::optional<proto::TaskRow> get_keeper(const table_view& view,
+                                         const task_id& id,
+                                         const proto::TaskRow& row) {
+  if (is_piece(row) && row.has_work())
+    if (auto job = get_task(view, job_of(id, row));
+        job && job->state() != proto::SUCCEEDED)
+      return job;
+  return get_parent(view, id, row);
+}
+
 std::optional<proto::TaskRow> get_whole(const table_view& view, task_id id,
                                         proto::TaskRow row) {
   while (row.parent() != 0) {
-    auto parent = get_parent(view, id, row);
+    auto parent = get_keeper(view, id, row);
     if (!parent)
       return std::nullopt;
     id = job_of(id, row);

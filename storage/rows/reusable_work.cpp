@@ -3,12 +3,16 @@
 
 #include "storage/rows/reusable_work.hpp"
 
+#include "runtime/spec/task_files.hpp"
 #include "runtime/task/attempt_ref.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace coppice {
 
@@ -20,6 +24,23 @@ uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
     {row.discarded_until() + 1, row.numbered_after() + 1,
      head ? head->attempt() : 0,
      files.outputs_attempt() + (files.outputs_removed() ? 1 : 0)});
+}
+
+std::vector<std::string> nodes_with_work(const table_view& view,
+                                         const task_id& id,
+                                         const proto::TaskRow& row) {
+  auto is_leased = row.state() == proto::LEASED;
+  auto last = get_attempt(view, id, row.attempt() - (is_leased ? 1 : 0));
+  if (!last || std::cmp_not_equal(last->nodes_size(), row.gang().nodes())
+      || last->number() < first_reusable_attempt(view, id, row)
+      || get_format(view) < safe_defaults_format)
+    return {};
+  auto is_lost = last->reason() == proto::NODE_GONE
+                 || last->reason() == proto::LEASE_EXPIRED;
+  auto spec = is_lost ? spec_reader{}.read(view, id) : std::nullopt;
+  if (!last->has_unsaved_work() && !(spec && resumes(spec->exec())))
+    return {};
+  return {last->nodes().begin(), last->nodes().end()};
 }
 
 bool is_usable_offer(const table_view& view, const proto::TaskRow& row,

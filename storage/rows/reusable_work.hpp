@@ -8,7 +8,9 @@
 #include "storage/tables/table_view.hpp"
 
 #include <cstdint>
+#include <string>
 #include <string_view>
+#include <vector>
 
 // Which work of earlier attempts a node may use for a task.
 
@@ -19,6 +21,13 @@ namespace coppice {
 /// since. `TaskRow.outdated_until` rules out further commands.
 uint32_t first_reusable_attempt(const table_view& view, const task_id& id,
                                 const proto::TaskRow& row);
+
+/// Returns the node of each rank of a gang's last ended attempt, if its folders
+/// may have work that is not in the store. Only an attempt with the
+/// same rank on each node can take over these folders.
+std::vector<std::string> nodes_with_work(const table_view& view,
+                                         const task_id& id,
+                                         const proto::TaskRow& row);
 
 /// Returns whether a task would be leased to *node* for its offer, ahead of the
 /// queue. Pools, caps and labels are not checked.

@@ -3,12 +3,15 @@
 
 #include "storage/rows/spec_reader.hpp"
 
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/task/attempt_ref.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/rows/work_rows.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace coppice {
@@ -35,14 +38,28 @@ void set_attempt_memory(const proto::LeaseOutcome::Item& lease,
     out.mutable_resources()->set_ram_bytes(lease.ram_bytes());
 }
 
+bool takes_source_files(const proto::TaskSpec& x) {
+  return std::ranges::any_of(x.exec().files().inputs(),
+                             &proto::FileInput::is_each);
+}
+
+/// Completes the spec of a piece. Its sources may change with each turn.
+proto::TaskSpec with_sources(const table_view& view, const task_id& id,
+                             proto::TaskSpec x) {
+  if (takes_source_files(x))
+    if (auto work = get_work(view, id); work.sources_size() > 0)
+      give_sources(x, work.sources());
+  return x;
+}
+
 } // namespace
 
 std::optional<proto::TaskSpec> spec_reader::read(const table_view& view,
                                                  const task_id& id) {
   if (auto spec = read_submitted(view, id))
-    return spec;
+    return with_sources(view, id, std::move(*spec));
   if (auto piece = find_piece(view, id); piece.job)
-    return piece.job->piece(piece.number);
+    return with_sources(view, id, piece.job->piece(piece.number));
   auto row = get_task(view, id);
   return row && row->rank() > 0 ? read_submitted(view, gang_of(id, *row))
                                 : std::nullopt;
@@ -69,11 +86,11 @@ spec_reader::describe_assignment(const table_view& view, const attempt_key& key,
   if (assigned_.has_exec())
     set_attempt_memory(lease, *assigned_.mutable_exec());
   assigned_.SerializeToString(out.mutable_spec());
-  assigned_pattern_
-    = encoded ? spec_pattern{assigned_, out.spec()} : spec_pattern{};
+  assigned_pattern_ = encoded && !takes_source_files(assigned_)
+                        ? spec_pattern{assigned_, out.spec()}
+                        : spec_pattern{};
   if (assigned_.exec().resources().ram_bytes() > 0)
     out.set_may_regenerate(!lease.is_left_alone()
-                           && assigned_.exec().nodes() == 0
                            && assigned_.retry().attempts() != 1
                            && assigned_.retry().retry_on() != proto::RETRY_NEVER
                            && get_format(view) >= resume_format);

@@ -4,11 +4,11 @@
 #include "storage/rows/task_counts.hpp"
 
 #include "runtime/task/lost_time.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/codec.hpp"
 #include "storage/rows/needs.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -200,8 +200,10 @@ void count_queue(const table_view& view, const queue_name& name,
     if (!row || !is_piece(*row) || !jobs.insert(job_of(id, *row)).second)
       continue;
     auto whole = get_parent(view, id, *row);
+    // With turns, only a long queue shows that the rest waits for workers.
     if (whole && whole->task_class() == name.task_class
-        && !whole->job().closed())
+        && !whole->job().closed()
+        && (!whole->job().has_turns() || whole->job().waiting() > stride))
       n += whole->job().pieces() - whole->job().begun();
   }
   if (!queued.empty()) {
@@ -356,7 +358,7 @@ void count_products(const table_view& view, int64_t state_ms,
       *x.mutable_held() = leased.room();
   }
   set_products(out, std::move(all));
-  out.set_has_totals(get_format(view) >= causes_format);
+  out.set_has_totals(true); // For 0.13.
   if (get_format(view) >= resume_format)
     *out.mutable_lost() = get_lost_time_row(view);
 }
@@ -372,7 +374,7 @@ std::set<uint32_t> get_counted_classes(const table_view& view, int64_t now_ms) {
 
 proto::CountsReply merge_counts(std::vector<proto::CountsReply> shards) {
   proto::CountsReply out;
-  out.set_has_totals(!shards.empty());
+  out.set_has_totals(!shards.empty()); // For 0.13.
   product_counts products;
   need_table needs;
   std::map<int64_t, hourly_end_counts> hours;
@@ -394,7 +396,6 @@ proto::CountsReply merge_counts(std::vector<proto::CountsReply> shards) {
     for (auto& x : more.lost().items())
       add_loss(*out.mutable_lost(), x.cause(), x.ms());
     out.mutable_concerns()->MergeFrom(more.concerns());
-    out.set_has_totals(out.has_totals() && more.has_totals());
     out.set_sleeping(out.sleeping() + more.sleeping());
     out.set_parents(out.parents() + more.parents());
   }

@@ -265,6 +265,12 @@ std::optional<proto::TaskRow> get_parent(const table_view& view,
                                          const task_id& id,
                                          const proto::TaskRow& row);
 
+/// Like `get_parent`, but also for a former piece that is kept because the
+/// pieces that have replaced it may still use its outputs or its checkpoint.
+std::optional<proto::TaskRow> get_keeper(const table_view& view,
+                                         const task_id& id,
+                                         const proto::TaskRow& row);
+
 /// Returns the row of the task with which *id* is forgotten: the outermost one
 /// that contains it, or its own. `nullopt` if that is gone.
 std::optional<proto::TaskRow> get_whole(const table_view& view, task_id id,

@@ -5,6 +5,7 @@
 #include "storage/rows/codec.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/task_tables.hpp"
+#include "storage/rows/work_rows.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -106,6 +107,7 @@ void erase_task(table_view& view, const task_id& id) {
     erase_key(view, id, *spec);
   erase_attempts(view, id);
   erase_changes(view, id);
+  erase_work(view, id);
   // Most tasks have none, and each erasure costs a row of the overlay.
   if (get_checkpoint(view, id))
     erase_checkpoint(view, id);

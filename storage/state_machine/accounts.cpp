@@ -5,9 +5,9 @@
 // tasks.
 
 #include "runtime/share/owner.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

@@ -6,6 +6,7 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/task/lost_time.hpp"
 #include "runtime/task/retry_policy.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
@@ -139,9 +140,16 @@ void set_futile_restarts(context ctx, const task_id& id, proto::TaskRow& row,
 
 void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item, proto::Attempt& out) {
+  auto head = get_checkpoint(ctx.view, id);
+  if (head && get_format(ctx.view) >= safe_defaults_format) {
+    auto& mark = *out.mutable_checkpoint_output();
+    mark.set_attempt(head->attempt());
+    // A start from an empty checkpoint looks like a takeover while it runs.
+    if (head->info().has_output_bytes() && head->size() > 0)
+      mark.set_bytes(head->info().output_bytes());
+  }
   if (!item.started())
     return;
-  auto head = get_checkpoint(ctx.view, id);
   auto has_saved = head && head->attempt() == row.attempt();
   auto has_progress = has_saved && head->is_progress();
   // Uses dates, because commands keep running while there is no leader.
@@ -189,11 +197,13 @@ void settle_work(context ctx, const task_id& id, proto::TaskRow& row,
 
 void warn_wholes(context ctx, const task_id& id, const proto::TaskRow& row,
                  const proto::Attempt& x) {
+  auto name
+    = row.piece_name().empty() ? "" : " (piece " + row.piece_name() + ")";
   auto at = id;
   for (auto* part = &row; auto* whole = find_whole(ctx, at, *part);
        part = whole) {
     if (whole->warning().empty())
-      whole->set_warning("task " + to_string(id) + ": " + x.warning());
+      whole->set_warning("task " + to_string(id) + name + ": " + x.warning());
     at = job_of(at, *part);
   }
 }

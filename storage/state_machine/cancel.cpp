@@ -1,15 +1,17 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/message_text.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/run_progress.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/piece_turns.hpp"
 
 #include <optional>
 #include <utility>
@@ -18,7 +20,12 @@ namespace coppice::state_machine {
 
 namespace {
 
-void set_unknown(proto::Error& to, const task_id& id) {
+void set_unknown(context ctx, proto::Error& to, const task_id& id) {
+  if (ctx.effects.undecided_pieces.contains(id))
+    return set_error(to, ec::conflict,
+                     "task " + to_string(id)
+                       + " has not been queued yet; name its whole job, or "
+                         "try again later");
   auto why = no_such_task(id);
   set_error(to, why.code, std::move(why.message));
 }
@@ -44,7 +51,7 @@ void cancel(context ctx, const task_id& id, bool now, proto::Reason why,
             proto::CancelOutcome::Item& out) {
   auto row = load_task(ctx, id);
   if (!row)
-    return set_unknown(*out.mutable_error(), id);
+    return set_unknown(ctx, *out.mutable_error(), id);
   if (auto refusal = why_not_for_rank(id, *row))
     return set_error(*out.mutable_error(), refusal->code, refusal->message);
   if (row->state() == proto::LEASED && row->has_job()) {
@@ -104,6 +111,11 @@ void retry(context ctx, const task_id& id, proto::RetryOutcome::Item& out) {
   }
   if (auto* job = find_whole(ctx, id, *row)) {
     auto parent = job_of(id, *row);
+    if (job->job().has_turns()) {
+      request_turn(ctx, id, *row);
+      if (!has_ended(job->state()))
+        return;
+    }
     if (job->in_run() && has_ended(job->state())) {
       // Its run must start again too, and decides that the job goes on.
       request_rerun(ctx, parent, *job, proto::GO_ON);
@@ -137,7 +149,7 @@ void renew(context ctx, const proto::RetryCommand& command,
   auto id = to_id(command.ids(0));
   auto row = load_task(ctx, id);
   if (!row)
-    return set_unknown(*out.mutable_error(), id);
+    return set_unknown(ctx, *out.mutable_error(), id);
   if (!row->job().flow() || row->parent() != 0
       || command.spec().size() > max_spec_bytes)
     return set_error(*out.mutable_error(), ec::invalid_argument,
@@ -147,10 +159,19 @@ void renew(context ctx, const proto::RetryCommand& command,
                      "task " + to_string(id) + " has been retried already");
   if (command.jobs_size() + command.pieces_size() > 0)
     retry_jobs(ctx, command, out);
+  else if (command.rechecks() && row->state() == proto::SUCCEEDED)
+    begin_next_round(ctx, id, false);
   else
     retry(ctx, id, out);
   if (out.has_error())
     return;
+  for (auto& ref : command.recheck())
+    if (auto job = load_task(ctx, to_id(ref));
+        job && job->in_run() && has_ended(job->state())
+        && job->wish() == proto::NO_WISH) {
+      request_rerun(ctx, to_id(ref), *job, proto::GO_ON);
+      store_task(ctx, to_id(ref), *job);
+    }
   put_spec(ctx.view, id, command.spec());
   proto::TaskSpec spec;
   if (get_format(ctx.view) >= files_format
@@ -161,6 +182,7 @@ void renew(context ctx, const proto::RetryCommand& command,
   auto& run = ctx.effects.jobs.at(id);
   run.mutable_job()->set_renewed(run.attempt());
   run.mutable_job()->set_keeps_progress(command.keeps_progress());
+  *run.mutable_job()->mutable_kept_jobs() = command.kept_jobs();
   run.set_keep_ms(to_milliseconds(spec.keep()).count());
 }
 
@@ -182,7 +204,7 @@ void hold(context ctx, const task_id& id, bool resume,
           proto::HoldOutcome::Item& out) {
   auto row = load_task(ctx, id);
   if (!row)
-    return set_unknown(*out.mutable_error(), id);
+    return set_unknown(ctx, *out.mutable_error(), id);
   if (auto why = why_not_held(id, *row))
     return set_error(*out.mutable_error(), why->code, why->message);
   out.set_state(row->state());
@@ -225,7 +247,11 @@ void wake(context ctx, const task_id& id, bool ends_node_wait,
   if (row->due_ms() > ctx.now_ms && row->not_before_ms() == 0 && !is_released)
     return;
   leave_waiting(ctx, id, *row);
-  enter_waiting(ctx, id, *row);
+  // The last node of a gang must have offered its slots before it is placed.
+  constexpr int64_t offer_delay_ms = 1'000;
+  enter_waiting(ctx, id, *row,
+                is_released && is_in_gang(*row) ? ctx.now_ms + offer_delay_ms
+                                                : 0);
   store_task(ctx, id, *row);
   out.set_queued(row->due_ms() == 0);
   out.set_task_class(row->task_class());
@@ -270,6 +296,15 @@ std::optional<error> why_not_retried(context ctx, const task_id& id,
       && whole->state() == proto::LEASED)
     return error{ec::conflict, "its job " + to_string(job_of(id, *row))
                                  + " is being cancelled"};
+  if (is_piece(*row) && whole->job().has_turns())
+    if (auto why = why_no_turn(id, *row, *whole))
+      return why;
+  // Only backups from format 29 on have such specs.
+  if (proto::TaskSpec spec;
+      !row->in_run() && has_ended((whole ? *whole : *row).state())
+      && parse_message(spec, get_spec(ctx.view, job_of(id, *row)).value_or(""))
+      && has_omitted_values(spec))
+    return omitted_values_error(to_string(id));
   return std::nullopt;
 }
 

@@ -5,9 +5,10 @@
 // leader has prepared.
 
 #include "runtime/text/utf8.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/work_turns.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -127,6 +128,8 @@ void change_row(context ctx, const task_id& id, proto::TaskRow row,
                 const change_item& x) {
   auto has_pieces = row.has_job() && !row.job().flow();
   row.set_is_outdated(true);
+  if (!x.keeps_key())
+    distrust_key(ctx, id, row);
   if (x.needs_restart())
     outdate_attempts(ctx, row);
   if (row.parent() == 0)

@@ -2,13 +2,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/files/file_object.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/failure_copies.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
+#include <vector>
 
 namespace coppice::state_machine {
 
@@ -172,6 +173,72 @@ void settle_image(context ctx, const task_id& id,
     });
 }
 
+/// Returns the part among a rank's *files* that belongs to the same set as the
+/// one in *command*. It has no tree if there is none.
+const proto::RankPart& part_for(const proto::TaskFilesRow& files,
+                                const proto::AttachFilesRequest& command) {
+  if (!command.is_checkpoint())
+    return files.outputs_part();
+  auto round = command.part().round();
+  if (command.part().ending() != proto::RankPart::RUNNING)
+    return files.last_part();
+  if (files.running_part().round() == round)
+    return files.running_part();
+  // The last part of a rank stands for the rounds that began after its exit.
+  return files.last_part().round() != round
+           ? files.last_part()
+           : proto::RankPart::default_instance();
+}
+
+/// Records the part of a rank, and returns the set if that is complete.
+void attach_part(context ctx, const task_id& id, const proto::TaskRow& row,
+                 const proto::AttachFilesRequest& command,
+                 proto::StoreFilesReply& out) {
+  change_task_files(ctx.view, id, [&](auto& files) {
+    auto is_running = command.part().ending() == proto::RankPart::RUNNING;
+    *(!command.is_checkpoint() ? files.mutable_outputs_part()
+      : is_running             ? files.mutable_running_part()
+                               : files.mutable_last_part())
+      = command.part();
+  });
+  auto gang_id = gang_of(id, row);
+  auto gang = load_task(ctx, gang_id).value_or(proto::TaskRow{});
+  auto ranks = ranks_of(gang_id, gang, gang.gang().nodes());
+  std::vector<proto::RankPart> parts(ranks.size());
+  // Begin behind this rank, so that ranks that come in order read one row each.
+  for (size_t i = 1; i <= ranks.size(); ++i) {
+    auto next = (row.rank() + i) % ranks.size();
+    parts[next] = part_for(get_task_files(ctx.view, ranks[next]), command);
+    if (parts[next].tree().empty())
+      return;
+  }
+  out.mutable_parts()->Add(parts.begin(), parts.end());
+}
+
+/// Makes the merged parts of the ranks the checkpoint of their gang.
+void attach_merged_checkpoint(context ctx, const task_id& id,
+                              const task_id& gang,
+                              const proto::AttachFilesRequest& command) {
+  proto::CheckpointCommand x;
+  auto own = get_task_files(ctx.view, id);
+  // A late copy of the request must not replace a newer checkpoint.
+  if ((command.part().ending() == proto::RankPart::RUNNING
+       && (own.has_last_part()
+           || own.running_part().round() != command.part().round()))
+      || !x.ParseFromString(command.part().checkpoint()))
+    return;
+  auto head = get_checkpoint(ctx.view, gang);
+  if (head && x.info().is_failure_copy()
+      && head->info().digest() == x.info().digest())
+    return;
+  x.set_attempt(command.attempt());
+  x.set_version(head && head->attempt() == x.attempt() ? head->version() + 1
+                                                       : 1);
+  x.set_tree(command.tree().id());
+  x.set_size(command.tree().bytes());
+  make_current(ctx, gang, x);
+}
+
 bool is_current(context ctx, const task_id& id, uint32_t attempt) {
   auto row = load_task(ctx, id);
   return row && holds_lease(*row) && row->attempt() == attempt;
@@ -231,7 +298,15 @@ void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
     return fence(ctx, id.value(), command.attempt(), *outcome.mutable_error());
   if (!command.image().empty())
     return settle_image(ctx, id.value(), command, *outcome.mutable_stored());
-  change_task_files(ctx.view, id.value(), [&](auto& row) {
+  auto owner = id.value();
+  if (auto rank = command.has_part() ? load_task(ctx, owner) : std::nullopt) {
+    if (!command.is_merged())
+      return attach_part(ctx, owner, *rank, command, *outcome.mutable_stored());
+    owner = gang_of(owner, *rank);
+    if (command.is_checkpoint())
+      return attach_merged_checkpoint(ctx, id.value(), owner, command);
+  }
+  change_task_files(ctx.view, owner, [&](auto& row) {
     if (command.is_checkpoint())
       return row.set_next_checkpoint(command.tree().id());
     *row.mutable_outputs() = command.tree();

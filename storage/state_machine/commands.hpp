@@ -18,6 +18,7 @@
 #include <chrono>
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -61,6 +62,9 @@ struct side_effects {
 
   /// See `RetryCommand`.
   bool takes_back_idle = false;
+
+  /// Those of `Command.late_pieces` that wait for their turns.
+  std::set<task_id> undecided_pieces{};
 };
 
 /// What a command is applied to.
@@ -88,6 +92,9 @@ void apply_finish(context ctx, const proto::FinishCommand& command,
                   proto::FinishOutcome& outcome);
 
 void apply_launch_gang(context ctx, const proto::LaunchGangCommand& command);
+
+void apply_piece_turns(context ctx, const proto::PieceTurnsCommand& command,
+                       proto::PieceTurnsOutcome& outcome);
 
 void apply_cancel(context ctx, const proto::CancelCommand& command,
                   proto::CancelOutcome& outcome);
@@ -130,6 +137,15 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
 
 void apply_attach_files(context ctx, const proto::AttachFilesRequest& command,
                         proto::FilesOutcome& outcome);
+
+/// For a command with a *log_size*.
+void apply_attach_log(context ctx, const proto::AttachFilesRequest& command,
+                      proto::FilesOutcome& outcome);
+
+/// Returns whether more output of a task may be kept, and counts the output of
+/// a piece in its job.
+bool book_log_bytes(context ctx, const task_id& id, const proto::TaskRow& row,
+                    uint64_t bytes);
 
 void apply_remove_outputs(context ctx,
                           const proto::RemoveOutputsRequest& command,
@@ -248,6 +264,18 @@ void hold_dependants(context ctx, const task_id& id);
 
 // -- distributed jobs: jobs.cpp -----------------------------------------------
 
+/// More pieces of a job are queued when fewer than this wait.
+inline constexpr uint32_t few_waiting = 500;
+
+/// Returns the row of a piece that has never been queued.
+proto::TaskRow new_piece(context ctx, const task_id& job_id,
+                         const proto::TaskRow& job);
+
+/// Ends the round of a job whose pieces have all ended.
+/// @param skipped See `PieceTurnsCommand`.
+void end_job(context ctx, const task_id& id, proto::TaskRow& row,
+             proto::Reason skipped = proto::REASON_UNSPECIFIED);
+
 /// Cancels a job whose pieces run, and those of them that wait.
 /// @returns CANCELLED, or LEASED if nodes must stop some first.
 proto::TaskState cancel_job(context ctx, const task_id& id);
@@ -295,6 +323,9 @@ void set_nodes(proto::TaskRow& row, uint32_t nodes);
 /// @param job Its job that has ended; 0 if the run itself has changed.
 void tell_run(context ctx, const task_id& run, uint64_t job = 0);
 
+/// Makes an ended job get new pieces, if it has any.
+void drop_pieces(context ctx, const task_id& id, proto::TaskRow& row);
+
 /// Ends the wait of a run for other runs: its timeout passes again.
 void end_wait(context ctx, proto::TaskRow& run);
 
@@ -302,6 +333,8 @@ void end_wait(context ctx, proto::TaskRow& run);
 struct decided_job {
   task_id id;
   proto::TaskRow row;
+  /// Before this turn, it had pieces that had not succeeded.
+  bool has_unfinished_pieces = false;
 };
 
 /// Gives a job its turn. Its row has no state then.
@@ -309,8 +342,10 @@ struct decided_job {
 std::optional<decided_job> begin_turn(context ctx, const task_id& run,
                                       const proto::JobTurn& turn);
 
-/// Ends a job without running it.
-void skip_job(context ctx, decided_job& job, const proto::JobTurn& turn);
+/// Ends a job or piece without running it.
+/// @param problem Only for BAD_INPUT, which counts as a failure.
+void skip_part(context ctx, const task_id& id, proto::TaskRow& row,
+               proto::Reason why, const proto::TaskError& problem = {});
 
 /// Ends the round of a run whose jobs have all ended, as *item* says.
 /// @returns Whether the round has ended: false if a job still waits or runs.
@@ -432,6 +467,10 @@ proto::Attempt record_attempt(context ctx, const task_id& id,
                               const proto::TaskRow& row,
                               const proto::FinishCommand::Item& item,
                               std::string_view node_name);
+
+/// Returns the warning that a job of a run, or its piece, inherits.
+std::string inherited_warning(context ctx, const task_id& id,
+                              const proto::TaskRow& row);
 
 /// Records the time of a change to a task.
 void touch(context ctx, proto::TaskRow& row);
@@ -568,6 +607,9 @@ void inherit_outdated(const proto::TaskRow* job, proto::TaskRow& piece);
 /// Gives a task the class of its current spec, if it does not have that yet.
 /// @pre It is in no queue, and holds no lease.
 void update_needs(context ctx, const task_id& id, proto::TaskRow& row);
+
+/// Makes a piece follow the spec of its job again.
+void drop_own_spec(context ctx, const task_id& id, proto::TaskRow& row);
 
 /// Keeps these trees in the store, beside those that the task has.
 void add_input_trees(context ctx, const task_id& id,

@@ -4,11 +4,13 @@
 // Command of the cluster group about flows, triggers and calendars.
 
 #include "runtime/flow/flow_plan.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/trust_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/revocations.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -44,6 +46,8 @@ public:
           refuse(ec::not_found, "there is no trigger '" + name + "'");
     for (const auto& name : command.discard())
       check_name(name);
+    if (keeps_revocations(ctx))
+      check_revoked(command);
     const auto& events = command.settled_events();
     if (has_event_after(ctx.view, command.handled_event(),
                         {events.begin(), events.end()}))
@@ -78,6 +82,20 @@ private:
   void check_name(const std::string& x) {
     if (!is_name(x))
       refuse(ec::invalid_argument, "the name of a flow is too long");
+  }
+
+  /// A revocation may have overtaken the command, so the leader cannot do this.
+  void check_revoked(const proto::DefinitionCommand& command) {
+    if (auto by = ctx_.effects.by.value_or(""); is_locked_out(ctx_.view, by))
+      refuse(ec::forbidden, by + " is revoked");
+    for (auto& name : command.resume())
+      if (auto row
+          = is_name(name) ? get_trigger(ctx_.view, name) : std::nullopt;
+          row && !is_new(command, name)
+          && is_locked_out(ctx_.view, row->owner()))
+        refuse(ec::conflict, "trigger " + name + " belongs to " + row->owner()
+                               + ", who is revoked; 'coppice apply --take-over "
+                                 "FILE' makes it yours");
   }
 
   void check_known(const name_list& xs, definition_kind what,
@@ -274,6 +292,16 @@ bool changes_any(const proto::DefinitionCommand& x) {
 }
 
 } // namespace
+
+void suspend_trigger(context ctx, const proto::DefinitionRow& x) {
+  const auto& name = x.has_trigger() ? x.trigger().name() : x.flow().name();
+  set_paused(ctx, name, true);
+  if (keeps_revocations(ctx))
+    discard_events(ctx, name);
+  if (get_format(ctx.view) >= events_format)
+    raise_count(ctx.view, definition_count::version,
+                get_count(ctx.view, definition_count::version) + 1);
+}
 
 void apply_definition(context ctx, const proto::DefinitionCommand& command,
                       proto::DefinitionOutcome& outcome) {

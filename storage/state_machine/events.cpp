@@ -4,12 +4,12 @@
 // The events of the cluster group.
 
 #include "runtime/event/event_data.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/cluster_identity.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/event_key_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>

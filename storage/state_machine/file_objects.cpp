@@ -6,9 +6,9 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/store_rules.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -167,11 +167,9 @@ private:
   }
 
   result<> adopt_children(const proto::FileObject& x) {
-    auto ids = children_of(x.id(), x.data());
-    if (!ids)
-      return ids.error();
+    auto ids = COPPICE_TRY(children_of(x.id(), x.data()));
     std::vector<proto::FileObject> rows;
-    for (auto& id : ids.value())
+    for (auto& id : ids)
       if (auto row = get_object(ctx_.view, id))
         rows.push_back(std::move(*row));
       else
@@ -191,12 +189,11 @@ private:
     }
     if (known && !must_be_replaced(*known))
       return ok();
-    if (auto okay = check_object_and_quota(x, !is_repair(known)); !okay)
-      return okay;
+    COPPICE_TRY(check_object_and_quota(x, !is_repair(known)));
     if (known)
       count_object(ctx_.view, head_, *known, -1);
-    else if (auto okay = adopt_children(x); !okay)
-      return okay;
+    else
+      COPPICE_TRY(adopt_children(x));
     proto::FileObject row;
     row.set_id(x.id());
     row.set_size(x.size());

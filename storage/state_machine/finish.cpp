@@ -1,13 +1,16 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/output/output_end.hpp"
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/retry_default.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/failure_copies.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spared_attempts.hpp"
 #include "storage/rows/spec_reader.hpp"
@@ -15,6 +18,7 @@
 #include "storage/rows/task_warnings.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/state_machine/own_failures.hpp"
+#include "storage/state_machine/work_turns.hpp"
 #include "storage/tables/formats.hpp"
 
 #include <algorithm>
@@ -26,11 +30,11 @@ namespace {
 
 using finish_item = proto::FinishCommand::Item;
 
-/// Output is kept of this many of a task's latest attempts, ...
+/// Before format 29, output is kept of this many of a task's latest attempts.
 constexpr uint32_t outputs_of_task = 10;
 
-/// ... and in each round of a distributed job, of this many pieces that failed,
-/// and as many other attempts.
+/// In each round of a distributed job, output is kept of this many pieces that
+/// failed, and as many other attempts, even beyond `max_log_bytes`.
 constexpr uint32_t outputs_of_job = 100;
 
 /// Returns the outcome of the attempt. An unknown one from a newer peer counts
@@ -43,7 +47,8 @@ proto::TaskState outcome_of(const finish_item& x) {
 
 /// Returns why the attempt ended; by default, that follows from the outcome.
 proto::Reason reason_of(const finish_item& x) {
-  if (x.reason() != proto::REASON_UNSPECIFIED)
+  // Jobs and runs count their parts with that reason, which no node may give.
+  if (x.reason() != proto::REASON_UNSPECIFIED && x.reason() != proto::REUSED)
     return x.reason();
   switch (outcome_of(x)) {
     case proto::SUCCEEDED:
@@ -172,7 +177,11 @@ void add_evidence(context ctx, const task_id& id, const proto::TaskRow& row,
     std::string{utf8_prefix(item.checkpoint_refused(), max_message_bytes)});
   if (out.outcome() == proto::SUCCEEDED)
     return;
-  auto has_room = has_room_for_output(ctx, id, row);
+  auto has_budget = get_format(ctx.view) >= safe_defaults_format;
+  auto has_room
+    = has_room_for_output(ctx, id, row)
+      || (has_budget
+          && book_log_bytes(ctx, id, row, item.output().data().size()));
   if (item.has_output()) {
     auto& from = item.output();
     auto& to = *out.mutable_output();
@@ -181,8 +190,9 @@ void add_evidence(context ctx, const task_id& id, const proto::TaskRow& row,
     if (has_room && from.data().size() <= max_message_bytes)
       to.set_data(from.data());
   }
-  auto old = out.number() > outputs_of_task
-               ? get_attempt(ctx.view, id, out.number() - outputs_of_task)
+  auto kept = has_budget ? max_logged_attempts : outputs_of_task;
+  auto old = out.number() > kept
+               ? get_attempt(ctx.view, id, out.number() - kept)
                : std::nullopt;
   if (old && !old->output().data().empty()) {
     old->mutable_output()->clear_data();
@@ -331,21 +341,6 @@ finish_item as_restart(finish_item x) {
   return x;
 }
 
-/// Returns the warning that a job of a run, or its piece, inherits.
-std::string inherited_warning(context ctx, const task_id& id,
-                              const proto::TaskRow& row) {
-  auto* job = is_piece(row) ? find_whole(ctx, id, row) : &row;
-  if (!job || !job->in_run())
-    return {};
-  auto job_id = is_piece(row) ? job_of(id, row) : id;
-  auto* run = find_whole(ctx, job_id, *job);
-  // A run has a warning if any of its jobs has one.
-  return run && !run->warning().empty()
-             && get_format(ctx.view) >= lasting_changes_format
-           ? warning_of_inputs(ctx.view, job_id)
-           : "";
-}
-
 /// Returns the warning of the current attempt; empty if there is none.
 std::string warning_of(context ctx, const task_id& id,
                        const proto::TaskRow& row, const finish_item& item) {
@@ -445,6 +440,20 @@ void finish(context ctx, node_memo& nodes, const finish_item& item,
 
 } // namespace
 
+std::string inherited_warning(context ctx, const task_id& id,
+                              const proto::TaskRow& row) {
+  auto* job = is_piece(row) ? find_whole(ctx, id, row) : &row;
+  if (!job || !job->in_run())
+    return {};
+  auto job_id = is_piece(row) ? job_of(id, row) : id;
+  auto* run = find_whole(ctx, job_id, *job);
+  // A run has a warning if any of its jobs has one.
+  return run && !run->warning().empty()
+             && get_format(ctx.view) >= lasting_changes_format
+           ? warning_of_inputs(ctx.view, job_id)
+           : "";
+}
+
 void end_attempt(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::FinishCommand::Item& item,
                  std::string_view node_name, proto::FinishOutcome::Item& out) {
@@ -517,9 +526,18 @@ void conclude_attempt(context ctx, const task_id& id, proto::TaskRow& row,
       && item.output().data().size() <= max_message_bytes
       && get_format(ctx.view) >= fleets_format) {
     attempt.mutable_output()->set_size(item.output().size());
-    attempt.mutable_output()->set_data(item.output().data());
+    if (auto& data = item.output().data();
+        !data.empty()
+        && (get_format(ctx.view) < safe_defaults_format
+            || book_log_bytes(ctx, id, row, data.size())))
+      attempt.mutable_output()->set_data(data);
   }
+  if (outcome == proto::SUCCEEDED && item.has_unstored_files())
+    change_task_files(ctx.view, id,
+                      [&](auto& x) { x.set_unstored_attempt(row.attempt()); });
   put_attempt(ctx.view, id, attempt);
+  if (row.has_work() && row.state() == proto::SUCCEEDED)
+    index_success(ctx, id, row, attempt);
   if (row.state() == proto::SUCCEEDED && row.attempt() > 1)
     erase_failure_copy(ctx.view, id);
   sweep_checkpoints(ctx, id, row.state() == proto::SUCCEEDED);

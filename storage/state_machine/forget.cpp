@@ -3,7 +3,10 @@
 
 #include "runtime/backfill/run_summary.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/old_formats.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/rows/work_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <optional>
@@ -19,7 +22,7 @@ namespace {
 bool is_due(context ctx, const task_id& id, const proto::ForgetCommand& x) {
   auto row = get_task(ctx.view, id);
   if (row && row->parent() != 0)
-    return !get_parent(ctx.view, id, *row);
+    return !get_keeper(ctx.view, id, *row);
   auto keep_ms = x.keep_ms();
   if (auto own = x.success_keep_ms().find(id.product);
       own != x.success_keep_ms().end() && row
@@ -68,6 +71,8 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       index_names(ctx, id, *row, get_spec(ctx.view, id).value_or(""), -1);
       index_state(ctx, id, *row, proto::TASK_STATE_UNSPECIFIED);
     }
+    if (row->in_run())
+      erase_former_pieces(ctx.view, id);
     erase_task(ctx.view, id);
     if (mark && command.keep_summaries())
       put_key(ctx.view, id.product, mark->key, id, mark->run);
@@ -75,6 +80,11 @@ void apply_forget(context ctx, const proto::ForgetCommand& command,
       put_key(ctx.view, id.product, mark->key, id);
     outcome.set_forgotten(outcome.forgotten() + 1);
   }
+  for (auto& ref : command.expired_keys())
+    if (auto id = to_id(ref); is_due(ctx, id, command))
+      erase_key(ctx.view, id, get_spec(ctx.view, id).value_or(""));
+  if (command.has_freed())
+    put_freed_files(ctx.view, command.freed());
   for (auto number : command.classes())
     retire_class(ctx.view, number);
   for (auto& name : command.nodes())

@@ -6,14 +6,18 @@
 // attempts.
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/rows/file_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace coppice::state_machine {
 
@@ -66,23 +70,41 @@ bool ends_with_first_rank(context ctx, const task_id& id) {
   return spec && spec->exec().ends_with_first_rank();
 }
 
+/// Returns whether the other ranks must be stopped after this end.
+bool stops_others(context ctx, const task_id& id, const proto::GangRow& gang,
+                  uint32_t rank, const rank_end& x) {
+  if (gang.takes_over() && !gang.has_addresses())
+    return true;
+  // Each rank has its own time limit, and may use it all to save.
+  if (x.outcome() == proto::SUCCEEDED
+      || (x.reason() == proto::ATTEMPT_TIMEOUT
+          && get_format(ctx.view) >= safe_defaults_format))
+    return rank == 0 && ends_with_first_rank(ctx, id);
+  // Rank 0 may still be saving the state from which all want to continue.
+  return rank == 0 || x.reason() != proto::CONTINUED;
+}
+
 void count_rank_end(context ctx, const task_id& id, proto::GangRow& gang,
                     uint32_t rank, const rank_end& item) {
   gang.set_leased(gang.leased() - 1);
   if (rank == 0)
     *gang.mutable_own_end() = item;
-  if (item.outcome() == proto::SUCCEEDED) {
-    if (rank == 0 && ends_with_first_rank(ctx, id))
-      gang.set_is_stopping(true);
-    return;
-  }
-  // Rank 0 may still be saving the state from which all want to continue.
-  if (rank == 0 || item.reason() != proto::CONTINUED)
+  if (stops_others(ctx, id, gang, rank, item))
     gang.set_is_stopping(true);
-  auto end = end_for_gang(gang, item);
-  if (gang.has_deciding_end()
-      && weight_of_end(end) <= weight_of_end(gang.deciding_end()))
+  if (item.outcome() == proto::SUCCEEDED)
     return;
+  if (get_format(ctx.view) >= safe_defaults_format && item.has_unsaved_work()) {
+    gang.set_has_unsaved_work(true);
+    gang.set_node_wait_ms(std::max(gang.node_wait_ms(), item.node_wait_ms()));
+  }
+  auto end = end_for_gang(gang, item);
+  // A rank stores its files before it ends, which may take long.
+  auto exit_ms = ctx.now_ms - end.exit_age_ms();
+  auto is_earlier = exit_ms < gang.deciding_exit_ms();
+  if (auto lead = weight_of_end(end) - weight_of_end(gang.deciding_end());
+      gang.has_deciding_end() && (lead < 0 || (lead == 0 && !is_earlier)))
+    return;
+  gang.set_deciding_exit_ms(end.has_exit_age_ms() ? exit_ms : 0);
   *gang.mutable_deciding_end() = std::move(end);
   gang.set_deciding_rank(rank);
 }
@@ -108,11 +130,19 @@ rank_end combine_ends(const proto::GangRow& gang) {
   out.set_is_final(x.is_final());
   out.set_is_spared(x.is_spared());
   out.set_is_disk_full(x.is_disk_full());
+  out.set_reporter(x.reporter());
+  out.set_avoid_ms(x.avoid_ms());
+  // A takeover is not repeated, and makes no checkpoint of a failure's files.
+  out.set_has_unsaved_work(
+    gang.has_unsaved_work() && x.reason() != proto::REFUSED_BY_NODE
+    && (x.reason() != proto::ATTEMPT_FAILED || x.exit_status() == 0));
+  if (x.reason() == proto::NODE_STOPPED)
+    out.set_node_wait_ms(gang.node_wait_ms());
   return out;
 }
 
 /// Warns of the files that *rank* has written, and rank 0 does not have.
-/// Replicas store this text, so it must be the same in every version.
+/// Only commands from 0.13 list them, and must give the same rows for ever.
 std::string warn_of_own_files(const task_id& id,
                               const proto::WrittenFiles& kept,
                               const proto::TaskRow& rank) {
@@ -148,6 +178,11 @@ void conclude_gang(context ctx, const task_id& id, proto::TaskRow& row) {
     details.add_nodes(get_attempt(ctx.view, rank_id, row.attempt())
                         .value_or(proto::Attempt{})
                         .node());
+    change_task_files(ctx.view, rank_id, [](auto& files) {
+      files.clear_running_part();
+      files.clear_last_part();
+      files.clear_outputs_part();
+    });
     auto rank = get_task(ctx.view, rank_id);
     if (!rank || !rank->has_written())
       continue;
@@ -220,6 +255,10 @@ void lease_ranks(context ctx, const task_id& id, proto::TaskRow& row,
                  const proto::LeaseCommand::Item& item) {
   auto& gang = *row.mutable_gang();
   gang.set_leased(gang.nodes());
+  std::vector names{item.node()};
+  for (auto& x : item.ranks())
+    names.push_back(x.node());
+  gang.set_takes_over(names == nodes_with_work(ctx.view, id, row));
   if (gang.rows() < gang.nodes() - 1) {
     gang.set_rows(gang.nodes() - 1);
     gang.set_first(
@@ -263,12 +302,13 @@ void end_rank(context ctx, const task_id& id, proto::TaskRow& row,
     other = load_task(ctx, gang_id);
   }
   if (auto& gang = other ? *other : row; gang.gang().leased() > 0) {
-    out.set_follows_other_rank(gang.gang().is_stopping());
     count_rank_end(ctx, gang_id, *gang.mutable_gang(), row.rank(), item);
-    if (gang.gang().leased() == 0)
+    if (gang.gang().leased() == 0) {
+      *out.mutable_deciding_end() = gang.gang().deciding_end();
       conclude_gang(ctx, gang_id, gang);
-    else
+    } else {
       store_task(ctx, gang_id, gang);
+    }
   }
   out.set_state(row.state());
   out.set_reason(row.reason());

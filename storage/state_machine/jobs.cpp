@@ -5,8 +5,8 @@
 // comes.
 
 #include "runtime/task/result_list.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
@@ -17,26 +17,8 @@ namespace coppice::state_machine {
 
 namespace {
 
-/// More pieces are queued when fewer than this wait, ...
-constexpr uint32_t few_waiting = 500;
-
-/// ... up to this many.
+/// Pieces are queued until this many wait.
 constexpr uint32_t most_waiting = 1'000;
-
-/// Returns the row of a piece that has never been queued.
-proto::TaskRow new_piece(context ctx, const task_id& job_id,
-                         const proto::TaskRow& job) {
-  auto row = new_part(ctx, job_id, job);
-  row.set_round(job.attempt());
-  row.set_reason(proto::NEW);
-  row.set_priority(job.priority());
-  row.set_task_class(job.task_class());
-  row.set_pooled(job.pooled());
-  row.set_memory_bytes(job.memory_bytes());
-  row.set_spec_revision(job.spec_revision());
-  touch(ctx, row);
-  return row;
-}
 
 /// Queues pieces of a job.
 class piece_queue {
@@ -127,10 +109,15 @@ void collect_results(context ctx, const id_range& pieces, proto::Attempt& out) {
     auto row = get_task(ctx.view, piece);
     auto last
       = row ? get_attempt(ctx.view, piece, row->attempt()) : std::nullopt;
+    // An earlier success does not count if the piece has had a turn since.
+    if (last && row->has_work() && last->outcome() != row->state())
+      last.reset();
     if (records_loss && last && last->outcome() == proto::SUCCEEDED
         && !last->result_lost().empty())
-      return out.set_result_lost("piece " + std::to_string(i) + ": "
-                                 + last->result_lost());
+      return out.set_result_lost(
+        "piece "
+        + (row->piece_name().empty() ? std::to_string(i) : row->piece_name())
+        + ": " + last->result_lost());
     list.add(last ? last->result() : "");
   }
   out.set_result(list.text());
@@ -148,27 +135,58 @@ std::string failure_of(const proto::JobRow& job) {
                      : text + "; " + std::to_string(others) + " did not run";
 }
 
-void end_job(context ctx, const task_id& id, proto::TaskRow& row) {
+/// Returns whether too many pieces have failed, or have not run for no fault of
+/// an earlier job.
+bool has_too_many_failures(const proto::JobRow& job, bool is_skipped) {
+  // The outcomes of pieces that had no turn in this round may be outdated.
+  if (job.has_turns() && job.closed())
+    return true;
+  auto missing = job.pieces() - job.succeeded() - job.skipped() - job.blocked();
+  return (is_skipped ? job.failed() : missing) > job.may_fail();
+}
+
+} // namespace
+
+proto::TaskRow new_piece(context ctx, const task_id& job_id,
+                         const proto::TaskRow& job) {
+  auto row = new_part(ctx, job_id, job);
+  row.set_round(job.attempt());
+  row.set_reason(proto::NEW);
+  row.set_priority(job.priority());
+  row.set_task_class(job.task_class());
+  row.set_pooled(job.pooled());
+  row.set_memory_bytes(job.memory_bytes());
+  row.set_spec_revision(job.spec_revision());
+  touch(ctx, row);
+  return row;
+}
+
+void end_job(context ctx, const task_id& id, proto::TaskRow& row,
+             proto::Reason skipped) {
   auto& job = row.job();
+  auto is_skipped = skipped != proto::REASON_UNSPECIFIED;
   auto x = ending_round(ctx, row);
   if (row.cancel_requested()) {
     x.set_outcome(proto::CANCELLED);
     x.set_reason(proto::CANCEL_REQUESTED);
-  } else if (job.pieces() - job.succeeded() <= job.may_fail()) {
-    x.set_outcome(proto::SUCCEEDED);
-    x.set_reason(proto::COMPLETED);
-    collect_results(ctx, parts_of(id, row), x);
-  } else {
+  } else if (has_too_many_failures(job, is_skipped)) {
     x.set_outcome(proto::FAILED);
     x.set_reason(proto::PIECES_FAILED);
     x.mutable_error()->set_code("pieces_failed");
     x.mutable_error()->set_message(failure_of(job));
+  } else if (is_skipped) {
+    x.set_outcome(proto::SKIPPED);
+    x.set_reason(skipped);
+    // The reason decides how it is counted.
+    row.set_reason(skipped);
+  } else {
+    x.set_outcome(proto::SUCCEEDED);
+    x.set_reason(proto::COMPLETED);
+    collect_results(ctx, parts_of(id, row), x);
   }
   put_attempt(ctx.view, id, x);
   end_task(ctx, id, row, x.outcome(), x.reason());
 }
-
-} // namespace
 
 std::vector<task_id> waiting_pieces(context ctx, const task_id& id,
                                     const proto::TaskRow& row) {
@@ -220,6 +238,10 @@ void add_late_pieces(context ctx, const proto::Command& command) {
     if (!job || job->job().flow() || !parts_of(job_id, *job).contains(id)
         || get_task(ctx.view, id) || get_format(ctx.view) < changes_format)
       continue;
+    if (job->job().has_turns()) {
+      ctx.effects.undecided_pieces.insert(id);
+      continue;
+    }
     // No piece may wait before its job has begun, but a cancel ends it at once.
     auto is_early
       = job->state() == proto::WAITING && command.has_cancel()
@@ -243,9 +265,11 @@ void continue_job(context ctx, const task_id& id, proto::TaskRow& row) {
     job.set_closed(true);
     end_waiting_pieces(ctx, id, row, proto::PIECES_FAILED);
   }
-  if (!job.closed() && !row.paused())
+  if (!job.closed() && !row.paused() && !job.has_turns())
     piece_queue{ctx, id, row}.fill();
-  auto all = job.reviewed() == job.pieces() && job.begun() == job.pieces();
+  // The leader ends a job with turns, unless that is closed.
+  auto all = !job.has_turns() && job.reviewed() == job.pieces()
+             && job.begun() == job.pieces();
   if (job.waiting() == 0 && job.leased() == 0 && (all || job.closed()))
     end_job(ctx, id, row);
 }

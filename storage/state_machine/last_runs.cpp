@@ -4,9 +4,9 @@
 // How the last run of each flow and trigger ended.
 
 #include "runtime/flow/flow_plan.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/last_run_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 namespace coppice::state_machine {
 

@@ -2,9 +2,9 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -50,9 +50,12 @@ void lease(context ctx, const proto::LeaseCommand::Item& item, uint32_t node,
     return;
   if (auto head = choose_checkpoint(ctx, id, *row))
     *out.mutable_checkpoint() = std::move(*head);
-  if (get_format(ctx.view) < offers_format || is_in_gang(*row))
+  auto takes_over = row->gang().takes_over();
+  if (get_format(ctx.view) < offers_format || (is_in_gang(*row) && !takes_over))
     return;
-  auto first = first_reusable_attempt(ctx.view, id, *row);
+  // The folders of all ranks must be from the same attempt.
+  auto first = takes_over ? row->attempt() - 1
+                          : first_reusable_attempt(ctx.view, id, *row);
   // Older folders are behind a failure copy, unless their work was accepted.
   if (!item.has_offer())
     first = std::max(first, out.checkpoint().attempt());

@@ -4,9 +4,9 @@
 // What attempts have used, and how much memory the next one gets.
 
 #include "runtime/spec/task_resources.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

@@ -10,7 +10,9 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/message_text.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/gang_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -32,7 +34,10 @@ void begin_rule(context ctx, const task_id& id, proto::TaskRow& row,
                 std::string label, proto::NodeRule rule) {
   end_node_rule(ctx, id, row);
   auto needs = get_class(ctx.view, row.task_class());
-  if (!needs || needs->nodes() > 0)
+  // No label can bind a gang to its nodes; see `nodes_with_work`.
+  if (!needs
+      || (needs->nodes() > 0
+          && (rule.is_wanted() || get_format(ctx.view) < safe_defaults_format)))
     return;
   auto labels
     = unpack_class_labels({needs->labels().begin(), needs->labels().end()});
@@ -84,7 +89,7 @@ std::optional<int64_t> first_failure_on(context ctx, const task_id& id,
     auto x = get_attempt(ctx.view, id, row.attempt() - back);
     if (!x || x->reason() != proto::ATTEMPT_FAILED)
       continue;
-    if (x->node() != node)
+    if ((is_in_gang(row) ? deciding_node(*x) : x->node()) != node)
       return std::nullopt;
     first_ms = x->ended_ms();
     --left;

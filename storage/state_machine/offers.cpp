@@ -3,10 +3,10 @@
 
 // How a task continues with work that a node still has.
 
+#include "storage/old_formats.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

@@ -3,10 +3,11 @@
 
 // The command that frees the outputs of tasks.
 
+#include "storage/old_formats.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/rows/work_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <map>
@@ -30,26 +31,84 @@ task_chain chain_of(const table_view& view, task_id id) {
   return out;
 }
 
-/// Removes the outputs of *producers* from the inputs of a run's jobs, whose
-/// references would otherwise keep the files stored.
+/// What a command removes in one run.
+struct removed_outputs {
+  std::set<std::string> jobs;
+  /// The trees of pieces that have had turns, by the numbers of these pieces.
+  std::multimap<uint64_t, std::string> pieces;
+};
+
+void drop_input_tree(proto::TaskFilesRow& files, const std::string& tree) {
+  auto& trees = *files.mutable_inputs();
+  trees.erase(std::remove(trees.begin(), trees.end(), tree), trees.end());
+}
+
+/// Removes outputs from the inputs of the pieces of *job* that follow theirs.
+void drop_source_trees(table_view& view, const task_id& job,
+                       const removed_outputs& removed) {
+  auto row = removed.pieces.empty() ? std::nullopt : get_task(view, job);
+  if (!row || !row->job().has_turns())
+    return;
+  for (auto& x : removed.pieces)
+    if (x.first < row->job().pieces())
+      change_task_files(view, parts_of(job, *row).at(x.first),
+                        [&](auto& files) { drop_input_tree(files, x.second); });
+}
+
+/// Removes outputs from the inputs of a run's jobs and pieces, whose references
+/// would otherwise keep the files stored.
 void drop_inputs_from(table_view& view, const task_id& run,
-                      const std::set<std::string>& producers) {
+                      const removed_outputs& removed) {
   auto row = get_task(view, run);
   auto jobs = row ? parts_of(run, *row) : id_range{};
   for (uint32_t i = 0; i < jobs.count; ++i) {
+    drop_source_trees(view, jobs.at(i), removed);
     if (get_task_files(view, jobs.at(i)).inputs().empty())
       continue;
     auto spec = spec_reader{}.read(view, jobs.at(i));
     if (!spec)
       continue;
     change_task_files(view, jobs.at(i), [&](auto& files) {
-      auto& trees = *files.mutable_inputs();
       for (auto& input : spec->exec().files().inputs())
-        if (producers.contains(input.job_id()))
-          trees.erase(std::remove(trees.begin(), trees.end(), input.tree()),
-                      trees.end());
+        if (removed.jobs.contains(input.job_id()))
+          drop_input_tree(files, input.tree());
     });
   }
+}
+
+void clear_task_outputs(table_view& view, const task_id& id) {
+  erase_reusable(view, id);
+  change_task_files(view, id, [](auto& files) {
+    files.clear_outputs();
+    files.clear_checkpoint_discarded();
+    files.set_outputs_removed(true);
+  });
+}
+
+/// Removes the outputs that no query lists, but that could still be reused:
+/// those of former pieces, and of the work in a job that was skipped.
+void remove_hidden_outputs(table_view& view, const task_id& id,
+                           bool is_hidden) {
+  auto row = get_task(view, id);
+  if (!row)
+    return;
+  is_hidden = is_hidden || row->state() == proto::SKIPPED;
+  if (is_hidden && row->has_work()) {
+    if (get_task_files(view, id).has_outputs())
+      clear_task_outputs(view, id);
+    // A checkpoint needs the inputs that it began with.
+    if (is_piece(*row) && row->state() == proto::SUCCEEDED)
+      change_task_files(view, id, [](auto& files) { files.clear_inputs(); });
+  }
+  if (is_piece(*row))
+    return;
+  for (auto& former : get_former_pieces(view, id))
+    for (uint32_t i = 0; i < former.count; ++i)
+      remove_hidden_outputs(view, former.at(i), true);
+  if (auto parts = parts_of(id, *row);
+      row->job().flow() || (is_hidden && row->job().has_turns()))
+    for (uint32_t i = 0; i < parts.count; ++i)
+      remove_hidden_outputs(view, parts.at(i), is_hidden);
 }
 
 /// The warning of a job lasts until that job starts from scratch.
@@ -79,8 +138,7 @@ void apply_remove_outputs(context ctx,
     return set_error(*outcome.mutable_error(), ec::conflict,
                      to_string(whole)
                        + " has not ended, and may still need these outputs");
-  // For each run, the jobs whose outputs are removed.
-  std::map<task_id, std::set<std::string>> producers;
+  std::map<task_id, removed_outputs> by_run;
   for (auto& text : command.tasks()) {
     auto task = parse_task_id(text);
     auto chain = task ? chain_of(ctx.view, task.value()) : task_chain{};
@@ -88,19 +146,24 @@ void apply_remove_outputs(context ctx,
           == 0
         || !get_task_files(ctx.view, task.value()).has_outputs())
       continue;
-    change_task_files(ctx.view, task.value(), [](auto& files) {
-      files.clear_outputs();
-      files.clear_checkpoint_discarded();
-      files.set_outputs_removed(true);
-    });
+    if (auto& row = chain.front().second;
+        is_piece(row) && row.has_work() && chain.size() > 1) {
+      auto& [job, of_job] = chain[1];
+      by_run[job_of(job, of_job)].pieces.emplace(
+        task.value().sequence - parts_of(job, of_job).first.sequence,
+        get_task_files(ctx.view, task.value()).outputs().id());
+    }
+    clear_task_outputs(ctx.view, task.value());
     for (auto& [part, row] : chain)
       if (row.in_run())
-        producers[job_of(part, row)].insert(to_string(part));
+        by_run[job_of(part, row)].jobs.insert(to_string(part));
   }
-  for (auto& [run, jobs] : producers) {
-    drop_inputs_from(ctx.view, run, jobs);
+  if (std::ranges::count(command.tasks(), command.id()) > 0)
+    remove_hidden_outputs(ctx.view, id.value(), false);
+  for (auto& [run, removed] : by_run) {
+    drop_inputs_from(ctx.view, run, removed);
     if (get_format(ctx.view) >= lasting_changes_format)
-      for (auto& job : jobs)
+      for (auto& job : removed.jobs)
         warn_of_removal(ctx, parse_task_id(job).value());
   }
 }

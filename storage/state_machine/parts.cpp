@@ -4,8 +4,8 @@
 // What distributed jobs and runs of flows have in common: their parts are tasks
 // of their own, and the row of the job or run counts them.
 
+#include "storage/old_formats.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -19,6 +19,12 @@ namespace {
 /// Returns whether a job that was skipped for this reason counts as done.
 bool is_well(proto::Reason x) {
   return x == proto::NOT_NEEDED || x == proto::LEFT_OUT;
+}
+
+/// Notifies the leader that a job with turns can take more of them.
+void request_piece_turns(context ctx, const task_id& id,
+                         const proto::TaskRow& row) {
+  tell_run(ctx, job_of(id, row), id.sequence);
 }
 
 } // namespace
@@ -49,12 +55,18 @@ void count_part(context ctx, const task_id& id, const proto::TaskRow& row,
   auto& job = *parent->mutable_job();
   auto counted = [enters](uint32_t n) { return enters ? n + 1 : n - 1; };
   auto is_of_this_round = row.round() == parent->attempt();
+  if (job.has_turns())
+    job.set_piece_changes(job.piece_changes() + 1);
   switch (row.state()) {
     case proto::WAITING:
+      if (job.has_turns() && !enters && job.waiting() == few_waiting)
+        request_piece_turns(ctx, job_of(id, row), *parent);
       return job.set_waiting(counted(job.waiting()));
     case proto::LEASED:
       return job.set_leased(counted(job.leased()));
     case proto::SUCCEEDED:
+      if (row.reason() == proto::REUSED)
+        job.set_reused(counted(job.reused()));
       return job.set_succeeded(counted(job.succeeded()));
     case proto::SKIPPED:
       if (is_well(row.reason()))
@@ -94,8 +106,13 @@ void begin_round(context ctx, const task_id& id, proto::TaskRow& row,
   x.set_failed(0);
   x.clear_first_failed();
   x.clear_outputs();
+  x.set_blocked(0);
+  if (x.has_turns()) {
+    x.clear_digests();
+    row.clear_warning();
+    request_piece_turns(ctx, id, row);
+  }
   if (x.flow()) {
-    x.set_blocked(0);
     x.set_only(false);
     x.set_cancel_now(false);
     put_listed(ctx.view, task_list::runs, id);
@@ -150,6 +167,8 @@ void place_again(context ctx, const task_id& id, proto::TaskRow& row) {
 
 void hold_parts(context ctx, const task_id& id) {
   auto whole = ctx.effects.jobs.at(id);
+  if (whole.job().has_turns())
+    request_piece_turns(ctx, id, whole);
   if (!whole.job().flow()) {
     for (auto& piece : waiting_pieces(ctx, id, whole))
       if (auto row = get_task(ctx.view, piece)) {

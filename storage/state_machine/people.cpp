@@ -5,9 +5,9 @@
 
 #include "runtime/access/people.hpp"
 
+#include "storage/old_formats.hpp"
 #include "storage/rows/trust_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 namespace coppice::state_machine {
 
@@ -18,8 +18,7 @@ namespace {
 constexpr size_t max_people = 65'535;
 
 result<> change_person(context ctx, const proto::PersonCommand& x) {
-  if (auto okay = check_person_change(x); !okay)
-    return okay;
+  COPPICE_TRY(check_person_change(x));
   auto all = get_people(ctx.view);
   auto row = get_person(ctx.view, x.name());
   if (row.name().empty() && all.size() >= max_people)

@@ -8,11 +8,11 @@
 #include "runtime/health/node_rules.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 

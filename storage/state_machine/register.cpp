@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/task/attempt_ref.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/state_machine/commands.hpp"
 
 #include <algorithm>

@@ -5,15 +5,17 @@
 
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/rows/trust_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/state_machine/restore_holds.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/revocations.hpp"
 #include "storage/tables/tables.hpp"
 
 #include <algorithm>
@@ -198,6 +200,22 @@ void rewind_events(table_view& view, group_time last) {
   put_count(view, definition_count::handled_event, handled);
 }
 
+/// Repeats revocations, and stops the services of the members among them.
+void revoke_again(context ctx, const proto::TrustRow& x) {
+  std::vector<proto::ServiceRow> services = get_services(ctx.view);
+  auto has_left = [&](const proto::ServiceRow& row) {
+    auto owner = get_person(ctx.view, row.spec().run_as().owner());
+    return owner.is_member() && owner.is_revoked();
+  };
+  std::erase_if(services, has_left);
+  repeat_revocations(ctx, x);
+  for (auto& row : services)
+    if (has_left(row)) {
+      row.set_stopped(true);
+      put_service(ctx.view, row);
+    }
+}
+
 } // namespace
 
 void restoration::begin(table_view& view) {
@@ -248,11 +266,12 @@ void restoration::begin(table_view& view) {
     put_shard(view, x);
   }
   restore_files(view, terms_.member);
+  side_effects effects;
+  context ctx{view, now.state_ms, now.date_ms, effects};
+  revoke_again(ctx, terms_.revocations);
   if (terms_.before_skipping_triggers)
     terms_.before_skipping_triggers(view, terms_.now_ms);
   pass_triggers(view, terms_.now_ms);
-  side_effects effects;
-  context ctx{view, now.state_ms, now.date_ms, effects};
   raise_epochs(ctx, terms_.now_ms);
   end_leases(ctx, before.date_ms, counts_);
   continue_wholes(ctx);
@@ -263,8 +282,9 @@ bool restoration::go_on(table_view& view, size_t limit) {
   std::vector<std::pair<task_id, proto::TaskRow>> rows;
   size_t seen = 0;
   for_each_task(view, last_, 0, [&](const task_id& id, auto& row) {
-    // A task that succeeded never runs again, except for runs and their jobs.
-    if (row.state() != proto::SUCCEEDED || row.in_run() || row.job().flow())
+    // A task that succeeded never runs again, except for runs and their parts.
+    if (row.state() != proto::SUCCEEDED || row.in_run() || row.job().flow()
+        || row.has_work())
       rows.emplace_back(id, row);
     last_ = id;
     return ++seen < limit;
@@ -277,6 +297,9 @@ bool restoration::go_on(table_view& view, size_t limit) {
   for (auto& [id, before] : rows) {
     auto row = before;
     raise_number(row, terms_.now_ms);
+    // Other jobs may have taken these ids after the backup.
+    if (row.has_job())
+      row.mutable_job()->clear_reserved();
     // The total clock stood still while there was no cluster.
     if (row.first_leased_ms() != 0)
       row.set_first_leased_ms(row.first_leased_ms() + gap_ms_);

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "proto/tls.pb.h"
 #include "runtime/task/task_id.hpp"
 #include "storage/tables/table_view.hpp"
 
@@ -27,6 +28,8 @@ struct restore_terms {
   std::chrono::milliseconds lease{0};
   /// Called before the due times up to `now_ms` are skipped, unless it is null.
   void (*before_skipping_triggers)(table_view&, int64_t now_ms) = nullptr;
+  /// Revocations that the node has saved; only for the cluster group.
+  proto::TrustRow revocations{};
 };
 
 /// What a restore has found, in numbers of tasks.

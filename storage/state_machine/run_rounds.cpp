@@ -4,8 +4,10 @@
 // Rounds of runs: in each one the leader decides on all jobs that are not up to
 // date. Users begin the next one when they want jobs to run again.
 
+#include "storage/old_formats.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/piece_turns.hpp"
+#include "storage/state_machine/work_turns.hpp"
 
 #include <utility>
 #include <vector>
@@ -45,6 +47,9 @@ void record_retried_round(context ctx, const task_id& id,
 void take_back_all(context ctx, const task_id& run, const proto::TaskRow& row) {
   auto jobs = parts_of(run, row);
   auto takes_idle = ctx.effects.takes_back_idle;
+  // A job that was taken back would wait for the end of the one that it
+  // follows.
+  auto has_active_turns = false;
   for (uint32_t i = 0;
        i < jobs.count && (takes_idle || row.job().waiting() > 0); ++i) {
     auto id = jobs.at(i);
@@ -52,7 +57,9 @@ void take_back_all(context ctx, const task_id& run, const proto::TaskRow& row) {
     if (job && job->state() == proto::WAITING) {
       leave_waiting(ctx, id, *job);
       take_back(ctx, id, *job);
-    } else if (job && takes_idle && is_idle_whole(ctx, id, *job)) {
+    } else if (job && takes_idle
+               && !(has_active_turns && job->job().has_turns())
+               && is_idle_whole(ctx, id, *job)) {
       // The ends of its parts change the stored row.
       store_task(ctx, id, *job);
       auto& whole = ctx.effects.jobs.at(id);
@@ -63,6 +70,8 @@ void take_back_all(context ctx, const task_id& run, const proto::TaskRow& row) {
       whole.mutable_job()->clear_queued_ms();
       record_retried_round(ctx, id, whole);
       take_back(ctx, id, whole);
+    } else if (job && job->job().has_turns() && job->state() == proto::LEASED) {
+      has_active_turns = true;
     }
   }
 }
@@ -103,12 +112,14 @@ void rerun_piece(context ctx, const task_id& piece) {
   if (!job || !has_ended(row->state())) // It was named twice.
     return;
   start_over(ctx, piece, *row);
-  if (job->state() == proto::LEASED) {
+  if (job->job().has_turns()) {
+    request_turn(ctx, piece, *row);
+  } else if (job->state() == proto::LEASED) {
     queue_again(ctx, piece, *row);
     announce_queue(ctx, piece, *row);
-  } else if (has_ended(job->state()) && job->wish() == proto::NO_WISH) {
-    request_rerun(ctx, job_of(piece, *row), *job, proto::GO_ON);
   }
+  if (has_ended(job->state()) && job->wish() == proto::NO_WISH)
+    request_rerun(ctx, job_of(piece, *row), *job, proto::GO_ON);
 }
 
 /// Records that a user has left a job out.
@@ -124,9 +135,7 @@ void leave_out(context ctx, const task_id& run, uint32_t place,
   }
   job.row.set_round(round);
   job.row.clear_wish();
-  proto::JobTurn turn;
-  turn.set_skipped(proto::LEFT_OUT);
-  skip_job(ctx, job, turn);
+  skip_part(ctx, job.id, job.row, proto::LEFT_OUT);
 }
 
 } // namespace
@@ -139,8 +148,12 @@ void request_rerun(context ctx, const task_id& id, proto::TaskRow& row,
 
 void start_over(context ctx, const task_id& id, proto::TaskRow& row) {
   drop_checkpoints(ctx, id, row);
+  if (row.has_work())
+    row.set_wish(proto::ANEW);
   // Not by `end_task`: no dependant may start, and no cancel is counted.
   if (row.state() == proto::SUCCEEDED) {
+    if (row.has_work())
+      forget_success(ctx, id, row);
     count_part(ctx, id, row, false);
     row.set_state(proto::CANCELLED);
     row.set_reason(proto::RETRY_REQUESTED);

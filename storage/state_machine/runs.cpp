@@ -4,9 +4,10 @@
 // Runs of flows: the leader decides what becomes of each job. These rules hold
 // whatever it proposes, even if that arrives twice or late.
 
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/work_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <utility>
 
@@ -40,10 +41,16 @@ void forget_progress(context ctx, const task_id& id, proto::TaskRow& row) {
   if (row.job().flow())
     row.mutable_job()->set_anew(last_number(row) + 1);
   else
-    row.clear_job();
+    drop_pieces(ctx, id, row);
 }
 
 } // namespace
+
+void drop_pieces(context ctx, const task_id& id, proto::TaskRow& row) {
+  if (row.job().has_turns() && row.job().begun() > 0)
+    put_former_pieces(ctx.view, id, parts_of(id, row));
+  row.clear_job();
+}
 
 void tell_run(context ctx, const task_id& run, uint64_t job) {
   auto& x = *ctx.effects.runs.Add();
@@ -66,9 +73,11 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
     return std::nullopt;
   auto& row = out.row;
   if (auto known = load_task(ctx, out.id)) {
-    if (!has_ended(known->state()) || known->round() >= turn.round())
+    if (!has_ended(known->state()) || known->round() >= turn.round()
+        || (known->wish() == proto::ANEW && turn.work().has_reuse_from()))
       return std::nullopt;
     row = std::move(*known);
+    out.has_unfinished_pieces = row.job().succeeded() < row.job().pieces();
     change_state(ctx, out.id, row, proto::TASK_STATE_UNSPECIFIED);
     if (turn.anew())
       forget_progress(ctx, out.id, row);
@@ -84,6 +93,13 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
   row.set_first_leased_ms(turn.always() ? ctx.now_ms : 0);
   row.set_cancel_requested(false);
   row.clear_wish();
+  if (turn.has_notes())
+    *row.mutable_notes() = turn.notes();
+  else
+    row.clear_notes();
+  // A reservation is valid in one round.
+  if (row.has_job())
+    row.mutable_job()->clear_reserved();
   touch(ctx, row);
   if (above->job().queued_ms() != 0) {
     end_wait(ctx, *find_whole(ctx, out.id, row));
@@ -92,12 +108,12 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
   return out;
 }
 
-void skip_job(context ctx, decided_job& job, const proto::JobTurn& turn) {
-  auto& [id, row] = job;
+void skip_part(context ctx, const task_id& id, proto::TaskRow& row,
+               proto::Reason why, const proto::TaskError& problem) {
   // The reason decides how it is counted.
-  row.set_reason(turn.skipped());
-  if (turn.skipped() != proto::BAD_INPUT) {
-    end_task(ctx, id, row, proto::SKIPPED, turn.skipped());
+  row.set_reason(why);
+  if (why != proto::BAD_INPUT) {
+    end_task(ctx, id, row, proto::SKIPPED, why);
     return store_task(ctx, id, row);
   }
   row.set_attempt(last_number(row) + 1);
@@ -105,7 +121,7 @@ void skip_job(context ctx, decided_job& job, const proto::JobTurn& turn) {
   auto x = ending_round(ctx, row);
   x.set_outcome(proto::FAILED);
   x.set_reason(proto::BAD_INPUT);
-  *x.mutable_error() = turn.error();
+  *x.mutable_error() = problem;
   put_attempt(ctx.view, id, x);
   end_task(ctx, id, row, proto::FAILED, proto::BAD_INPUT);
   store_task(ctx, id, row);

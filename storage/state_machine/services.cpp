@@ -6,10 +6,10 @@
 #include "runtime/event/event_data.hpp"
 #include "runtime/service/service_rules.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/state_machine/service_revisions.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <map>

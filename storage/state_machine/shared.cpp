@@ -3,9 +3,11 @@
 
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/piece_turns.hpp"
+#include "storage/state_machine/work_turns.hpp"
 
 #include <algorithm>
 
@@ -84,6 +86,8 @@ void store_task(context ctx, const task_id& id, const proto::TaskRow& row) {
 
 void change_state(context ctx, const task_id& id, proto::TaskRow& row,
                   proto::TaskState to) {
+  if (row.has_work() && row.state() == proto::SUCCEEDED)
+    forget_success(ctx, id, row);
   count_part(ctx, id, row, false);
   list_whole(ctx, id, row, to);
   if (has_ended(row.state()) && !has_ended(to))
@@ -91,8 +95,9 @@ void change_state(context ctx, const task_id& id, proto::TaskRow& row,
   row.set_state(to);
   count_part(ctx, id, row, true);
   // Of a distributed job or a run, only the parts are counted. A gang counts
-  // once.
-  if (has_ended(to) && !row.has_job() && row.rank() == 0)
+  // once, and reused work not at all.
+  if (has_ended(to) && !row.has_job() && row.rank() == 0
+      && row.reason() != proto::REUSED)
     ctx.effects.ended[{id.product, row.task_class()}].add(to);
 }
 
@@ -212,6 +217,8 @@ void end_task(context ctx, const task_id& id, proto::TaskRow& row,
     erase_listed(ctx.view, task_list::pooled, id);
   if (is_piece(row) && state != proto::SUCCEEDED)
     put_listed(ctx.view, task_list::failed_pieces, id);
+  if (is_piece(row) && row.has_work())
+    report_piece(ctx, id, row);
   if (row.in_run())
     tell_run(ctx, job_of(id, row), id.sequence);
   if (row.job().flow()) {

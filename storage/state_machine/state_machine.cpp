@@ -5,6 +5,7 @@
 
 #include "runtime/key_codec.hpp"
 #include "runtime/text/message_text.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/commands.hpp"
@@ -77,6 +78,9 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kSweepFiles:
       return apply_sweep_files(ctx, command.sweep_files());
     case proto::Command::kAttachFiles:
+      if (command.attach_files().log_size() > 0)
+        return apply_attach_log(ctx, command.attach_files(),
+                                *out.mutable_files());
       return apply_attach_files(ctx, command.attach_files(),
                                 *out.mutable_files());
     case proto::Command::kRemoveOutputs:
@@ -98,6 +102,9 @@ void apply_command(context ctx, const proto::Command& command,
     case proto::Command::kLaunchGang:
       out.mutable_launch_gang();
       return apply_launch_gang(ctx, command.launch_gang());
+    case proto::Command::kPieceTurns:
+      return apply_piece_turns(ctx, command.piece_turns(),
+                               *out.mutable_piece_turns());
     case proto::Command::KIND_NOT_SET:
       return;
   }

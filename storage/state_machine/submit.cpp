@@ -6,10 +6,13 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/file_rows.hpp"
+#include "storage/rows/work_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/piece_turns.hpp"
+#include "storage/state_machine/work_turns.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -33,7 +36,8 @@ bool is_sane(const item_type& x) {
          && x.delay_ms() >= 0 && x.delay_ms() <= max_stated_duration.count()
          && x.product_number() != 0 && x.binding() != 0
          && x.binding() <= x.newest_binding() && x.pieces() <= max_pieces
-         && x.jobs() <= static_cast<uint32_t>(max_jobs);
+         && x.jobs() <= static_cast<uint32_t>(max_jobs)
+         && x.turn().work().key().id().size() <= max_work_key_bytes;
 }
 
 /// Returns the spec that a task was submitted with.
@@ -202,31 +206,57 @@ private:
   /// Gives a job of a run its turn.
   void take_turn(const item_type& item, proto::SubmitOutcome::Item& out) {
     auto& turn = item.turn();
+    auto earlier = read_success(ctx_, item.product_number(), turn.work());
+    if (turn.work().has_reuse_from() && !earlier)
+      return set_error(*out.mutable_error(), ec::conflict,
+                       "the outputs to reuse are gone");
     auto job = begin_turn(
       ctx_, {item.product_number(), item.binding(), turn.run()}, turn);
     if (!job)
       return set_error(*out.mutable_error(), ec::conflict,
                        "the run has already moved on from this job");
-    set_id(*out.mutable_id(), job->id);
-    if (turn.skipped() != proto::REASON_UNSPECIFIED)
-      return skip_job(ctx_, *job, turn);
+    auto& id = job->id;
     auto& row = job->row;
-    auto had_parts = row.has_job();
-    describe(item, row);
-    if (auto n = item.pieces() + item.jobs(); row.has_job() && !had_parts) {
-      auto& parts = *row.mutable_job();
-      parts.set_first(next_sequence(ctx_.view, job->id.product, job->id.binding,
-                                    std::max(n, 1u)));
-      parts.set_given_ms(ctx_.now_ms);
-      parts.set_given_shift_ms(ctx_.date_ms - ctx_.now_ms);
-    }
+    set_id(*out.mutable_id(), id);
+    if (turn.skipped() != proto::REASON_UNSPECIFIED)
+      return skip_part(ctx_, id, row, turn.skipped(), turn.error());
+    describe_job(item, *job);
     row.clear_is_outdated();
     if (!turn.anew() && get_format(ctx_.view) >= changes_format)
-      continue_with_spec(ctx_, job->id, row, item);
+      continue_with_spec(ctx_, id, row, item);
+    else if (job->has_unfinished_pieces && item.has_turns())
+      add_input_trees(ctx_, id, item.trees()); // For their checkpoints.
     else
-      change_task_files(ctx_.view, job->id,
+      change_task_files(ctx_.view, id,
                         [&](auto& x) { *x.mutable_inputs() = item.trees(); });
-    begin(item, job->id, row, out);
+    if (turn.has_work() && !row.has_job()) {
+      begin_work(ctx_, id, row, turn.work());
+    } else if (row.has_work()) {
+      erase_work(ctx_.view, id);
+      row.clear_has_work();
+    }
+    // Later jobs rely on an approval, so only its own success replaces that.
+    if (!earlier || !row.has_work() || (turn.approve() && earlier->id != id))
+      return begin(item, id, row, out);
+    put_spec(ctx_.view, id, item.spec());
+    reuse_success(ctx_, id, row, *earlier);
+  }
+
+  void describe_job(const item_type& item, decided_job& job) {
+    auto& row = job.row;
+    auto has_turns = item.has_turns() && item.has_pieces();
+    // Pieces that got turns have gaps, which only further turns can fill.
+    if (row.job().has_turns()
+        && (!has_turns || row.job().pieces() != item.pieces()))
+      drop_pieces(ctx_, job.id, row);
+    auto had_parts = row.has_job();
+    describe(item, row);
+    if (row.has_job() && !had_parts)
+      assign_part_ids(ctx_, job, item.turn());
+    if (!has_turns)
+      return;
+    row.mutable_job()->set_has_turns(true);
+    row.mutable_job()->clear_is_changed();
   }
 
   void describe(const item_type& item, proto::TaskRow& row) {

@@ -5,12 +5,13 @@
 
 #include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/retry_default.hpp"
 #include "runtime/text/message_text.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -39,10 +40,7 @@ void drop_own_specs(context ctx, const id_range& pieces) {
     auto row = get_task(ctx.view, id);
     if (!row || row->state() == proto::SUCCEEDED)
       continue;
-    erase_spec(ctx.view, id);
-    erase_listed(ctx.view, task_list::changed_pieces, id);
-    row->clear_has_own_spec();
-    row->clear_is_outdated();
+    drop_own_spec(ctx, id, *row);
     put_task(ctx.view, id, *row);
   }
 }
@@ -97,9 +95,14 @@ bool is_same_spec(std::string_view a, std::string_view b) {
   // Protobuf writes the entries of a map in any order.
   proto::TaskSpec x;
   proto::TaskSpec y;
-  return a == b
-         || (parse_message(x, a) && parse_message(y, b)
-             && equals_across_defaults(std::move(x), std::move(y)));
+  if (a == b)
+    return true;
+  if (!parse_message(x, a) || !parse_message(y, b))
+    return false;
+  // An idempotency key still finds its task after a restore.
+  if (has_omitted_values(x))
+    y = hide_private_env(std::move(y));
+  return equals_across_defaults(std::move(x), std::move(y));
 }
 
 proto::TaskNeeds needs_of(context ctx, const proto::SubmitCommand::Item& x) {
@@ -150,6 +153,13 @@ void update_needs(context ctx, const task_id& id, proto::TaskRow& row) {
   if (!row.pooled())
     erase_listed(ctx.view, task_list::pooled, id);
   update_memory(ctx, id, row, needs);
+}
+
+void drop_own_spec(context ctx, const task_id& id, proto::TaskRow& row) {
+  erase_spec(ctx.view, id);
+  erase_listed(ctx.view, task_list::changed_pieces, id);
+  row.clear_has_own_spec();
+  row.clear_is_outdated();
 }
 
 void add_input_trees(

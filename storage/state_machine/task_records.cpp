@@ -6,9 +6,10 @@
 
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/utf8.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/state_machine/work_turns.hpp"
 
 namespace coppice::state_machine {
 
@@ -40,8 +41,13 @@ void index_state(context ctx, const task_id& id, const proto::TaskRow& row,
 
 void apply_access(context ctx, const proto::AccessCommand& command) {
   auto id = to_id(command.id());
-  if (get_format(ctx.view) < index_format || !get_task(ctx.view, id))
+  auto task = get_task(ctx.view, id);
+  if (get_format(ctx.view) < index_format || !task)
     return;
+  // The files of each rank are among the outputs of its gang.
+  auto owner = gang_of(id, *task);
+  if (auto work = get_task(ctx.view, owner))
+    distrust_key(ctx, owner, *work);
   auto row = get_change(ctx.view, id);
   auto& all = *row.mutable_accesses();
   if (all.size() >= max_recorded_accesses)

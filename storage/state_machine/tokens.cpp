@@ -3,8 +3,10 @@
 
 // Commands of the cluster group about tokens.
 
+#include "runtime/access/sign_ins.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "storage/state_machine/commands.hpp"
+#include "storage/state_machine/revocations.hpp"
 
 #include <algorithm>
 #include <string>
@@ -17,11 +19,17 @@ namespace {
 void make_way_for(context ctx, const proto::TokenRow& x,
                   std::vector<proto::TokenRow> all) {
   std::erase_if(all, [&](auto& y) {
-    return y.holder() != x.holder() || y.is_for_browser() != x.is_for_browser();
+    return y.holder() != x.holder() || y.is_for_browser() != x.is_for_browser()
+           || y.is_link() != x.is_link() || y.parent() != x.parent();
   });
-  if (all.size() >= max_sign_ins)
-    erase_token(ctx.view,
-                std::ranges::min(all, {}, &proto::TokenRow::created_ms).name());
+  if (all.size()
+      < (needs_credential(x) ? max_sign_ins : max_browsers_per_token))
+    return;
+  auto oldest = std::ranges::min(all, {}, &proto::TokenRow::created_ms);
+  if (keeps_revocations(ctx) && oldest.is_for_browser())
+    revoke_token(ctx, oldest);
+  else
+    end_token(ctx, oldest);
 }
 
 void create(context ctx, const proto::TokenRow& x, proto::Error& why) {
@@ -50,17 +58,30 @@ void create(context ctx, const proto::TokenRow& x, proto::Error& why) {
     return set_error(why, ec::conflict,
                      "the same token exists already, as '" + twin->name()
                        + "'");
-  if (is_sign_in)
-    make_way_for(ctx, x, std::move(all));
   auto row = x;
+  if (!x.parent().empty()) {
+    auto parent = std::ranges::find(all, x.parent(), &proto::TokenRow::hash);
+    if (parent == all.end())
+      return set_error(why, ec::not_found, std::string{token_is_invalid});
+    if (parent->is_link()) {
+      revoke_token(ctx, *parent);
+      row.clear_parent();
+    }
+  }
+  if (is_sign_in)
+    make_way_for(ctx, row, std::move(all));
   row.set_created_ms(ctx.date_ms);
   put_token(ctx.view, row);
 }
 
 void revoke(context ctx, const std::string& name, proto::Error& why) {
-  if (!get_token(ctx.view, name))
+  auto row = get_token(ctx.view, name);
+  if (!row)
     return set_error(why, ec::not_found, "there is no token '" + name + "'");
-  erase_token(ctx.view, name);
+  if (keeps_revocations(ctx))
+    revoke_token(ctx, *row);
+  else
+    erase_token(ctx.view, name);
 }
 
 } // namespace

@@ -117,6 +117,12 @@ const char* to_string(table x) noexcept {
       return "task_index";
     case table::person:
       return "person";
+    case table::work:
+      return "work";
+    case table::reuse:
+      return "reuse";
+    case table::piece_name:
+      return "piece_name";
   }
   return "unknown";
 }

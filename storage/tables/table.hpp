@@ -68,11 +68,14 @@ enum class table : uint8_t {
   change,
   task_index,
   person,
+  work,
+  reuse,
+  piece_name,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 55;
+inline constexpr size_t table_count = 58;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

@@ -5,6 +5,7 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/key_codec.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/tables/tables_impl.hpp"
 
 #include <algorithm>
@@ -21,10 +22,16 @@ bool is_chunk_row(const bad_row& x) {
 
 } // namespace
 
+lmdb_options tables_environment() {
+  return {.format = tables_format,
+          .new_format = first_tables_format,
+          .checksums_from = checksums_format};
+}
+
 // -- constructors, destructors, and assignment operators ----------------------
 
 result<> tables::impl::load() {
-  auto opened = env.write([this](lmdb_txn& txn) -> result<> {
+  COPPICE_TRY(env.write([this](lmdb_txn& txn) -> result<> {
     for (size_t i = 0; i < table_count; ++i) {
       auto handle = txn.open_table(to_string(static_cast<table>(i)));
       if (!handle)
@@ -32,10 +39,8 @@ result<> tables::impl::load() {
       handles[i] = handle.value();
     }
     return ok();
-  });
-  if (!opened)
-    return opened;
-  auto loaded = env.read([this](const lmdb_txn& txn) -> result<> {
+  }));
+  COPPICE_TRY(env.read([this](const lmdb_txn& txn) -> result<> {
     auto value = txn.get(handles[to_index(table::meta)], applied_key);
     if (!value)
       return value.as_failure();
@@ -48,9 +53,7 @@ result<> tables::impl::load() {
                                           "the table 'meta'"};
     end = std::move(*decoded);
     return ok();
-  });
-  if (!loaded)
-    return loaded;
+  }));
   applied = end.position.index;
   durable = end.position.index;
   frozen_end = end;
@@ -101,8 +104,7 @@ result<> tables::apply(const apply_fun& fun, const log_base& end) {
                  "entry " + std::to_string(index)
                    + " has been applied already: the tables are at "
                    + std::to_string(self.applied)};
-  if (auto room = self.make_room(); !room)
-    return room;
+  COPPICE_TRY(self.make_room());
   auto guard = self.lock.alone();
   auto done = self.env.read([&](const lmdb_txn& txn) -> result<> {
     table_view view{self.layers(txn, self.active.get())};
@@ -150,8 +152,7 @@ result<> tables::flush_now() {
   auto& self = *impl_;
   if (self.broken)
     return *self.broken;
-  if (auto done = self.await_flush(true); !done)
-    return done;
+  COPPICE_TRY(self.await_flush(true));
   if (self.frozen_end.position.index == self.applied)
     return ok();
   self.freeze();
@@ -160,6 +161,25 @@ result<> tables::flush_now() {
 
 result<> tables::copy_to(int fd) {
   return impl_->env.copy_to(fd);
+}
+
+result<unique_fd> tables::copy_rows(const std::filesystem::path& dir,
+                                    const rewrite_fun& rewrite) {
+  result<unique_fd> out = unique_fd{};
+  auto done = impl_->env.expect_intact();
+  if (done)
+    done = impl_->env.read([&](const lmdb_txn& txn) -> result<> {
+      const table_view view{{.base = &txn, .handles = &impl_->handles}};
+      out = txn.copy_rows(dir, [&](const lmdb_table& where, lmdb_row x) {
+        return rewrite(view, where.name, x);
+      });
+      if (auto& why = view.failure())
+        return *why;
+      return ok();
+    });
+  if (!done)
+    return done.as_failure();
+  return out;
 }
 
 result<bool> tables::compact() {

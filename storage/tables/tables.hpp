@@ -24,11 +24,12 @@
 
 namespace coppice {
 
+/// Returns the LMDB options with the formats that tables may have.
+lmdb_options tables_environment();
+
 /// Options for the tables of a group.
 struct tables_options {
-  lmdb_options environment{.format = tables_format,
-                           .new_format = first_tables_format,
-                           .checksums_from = checksums_format};
+  lmdb_options environment = tables_environment();
 
   /// A flush rewrites each changed page, however few of its rows have changed.
   /// So changes are flushed only once they reach this many keys, ...
@@ -67,6 +68,10 @@ public:
   using apply_fun = std::function<void(table_view&)>;
 
   using read_fun = std::function<void(const table_view&, uint64_t)>;
+
+  /// Returns the value that a row gets in a copy; `nullopt` keeps its own.
+  using rewrite_fun = std::function<std::optional<std::string>(
+    const table_view&, std::string_view table_name, lmdb_row)>;
 
   // -- constructors, destructors, and assignment operators --------------------
 
@@ -118,6 +123,11 @@ public:
   /// that `open` opens. From any thread; takes as long as the disk needs.
   /// @returns `storage_failure` if a disk fails; `corrupt_store` for damage.
   result<> copy_to(int fd);
+
+  /// Like `copy_to`, but to a file without a name in *dir*, which has no trace
+  /// of the values that *rewrite* replaces.
+  result<unique_fd> copy_rows(const std::filesystem::path& dir,
+                              const rewrite_fun& rewrite);
 
   /// Shrinks the file, and postpones flushes meanwhile as far as it can; from
   /// any thread.

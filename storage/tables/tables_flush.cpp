@@ -63,8 +63,7 @@ void tables::impl::freeze() {
 result<> tables::impl::make_room() {
   if (!is_full())
     return ok();
-  if (auto done = await_flush(false); !done)
-    return done;
+  COPPICE_TRY(await_flush(false));
   freeze();
   return ok();
 }
@@ -144,11 +143,9 @@ result<> tables::impl::write_frozen() {
       auto cursor = txn.cursor(handles[i]);
       if (!cursor)
         return cursor.as_failure();
-      if (auto done = write_entries(cursor.value(), rows); !done)
-        return done;
+      COPPICE_TRY(write_entries(cursor.value(), rows));
       if (i == to_index(table::meta))
-        if (auto done = env.follow_format(txn); !done)
-          return done;
+        COPPICE_TRY(env.follow_format(txn));
     }
     return txn.put(handles[to_index(table::meta)], applied_key,
                    encode(frozen_end));

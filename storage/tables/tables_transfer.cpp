@@ -27,6 +27,17 @@ namespace {
 constexpr const char* incoming_name = "tables.incoming";
 constexpr const char* received_name = "tables.received";
 
+result<unique_fd> copy_pages(tables& db, const fs::path& dir) {
+  auto name = (dir / "tables.copy-XXXXXX").string();
+  unique_fd fd{::mkostemp(name.data(), O_CLOEXEC)};
+  if (!fd)
+    return file_refusal(dir, "cannot store a copy of the tables", errno);
+  ::unlink(name.c_str());
+  if (auto done = db.copy_to(fd.get()); !done)
+    return done.as_failure();
+  return fd;
+}
+
 } // namespace
 
 uint64_t draw_number() {
@@ -39,17 +50,15 @@ uint64_t draw_number() {
 
 // -- tables_copy --------------------------------------------------------------
 
-result<tables_copy> tables_copy::make(tables& db, const fs::path& dir) {
-  auto name = (dir / "tables.copy-XXXXXX").string();
-  unique_fd fd{::mkostemp(name.data(), O_CLOEXEC)};
-  if (!fd)
-    return file_refusal(dir, "cannot store a copy of the tables", errno);
-  ::unlink(name.c_str());
+result<tables_copy> tables_copy::make(tables& db, const fs::path& dir,
+                                      const tables::rewrite_fun& rewrite) {
   auto tasks = db.rows_on_disk(table::task);
   if (!tasks)
     return tasks.as_failure();
-  if (auto done = db.copy_to(fd.get()); !done)
-    return done.as_failure();
+  auto file = rewrite ? db.copy_rows(dir, rewrite) : copy_pages(db, dir);
+  if (!file)
+    return file.as_failure();
+  auto& fd = file.value();
   struct stat info {};
   if (::fstat(fd.get(), &info) != 0)
     return file_refusal(dir, "cannot store a copy of the tables", errno);
@@ -121,10 +130,8 @@ result<bool> tables_intake::take(const proto::TablesPart& x) {
 
 result<> tables_intake::finish() {
   auto from = folder_ / incoming_name;
-  if (auto done = sync_file(fd_.get(), from / lmdb_file_name); !done)
-    return done;
-  if (auto done = sync_folder(from); !done)
-    return done;
+  COPPICE_TRY(sync_file(fd_.get(), from / lmdb_file_name));
+  COPPICE_TRY(sync_folder(from));
   std::error_code err;
   auto to = folder_ / received_name;
   fs::remove_all(to, err);

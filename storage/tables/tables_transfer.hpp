@@ -21,8 +21,10 @@ public:
   /// Copies the on-disk state of *db*. Takes as long as the disk needs; others
   /// can use the tables meanwhile.
   /// @param dir A folder on a disk with enough room for the tables.
+  /// @param rewrite If set, see `tables::copy_rows`.
   /// @returns `storage_failure` if the disk fails.
-  static result<tables_copy> make(tables& db, const std::filesystem::path& dir);
+  static result<tables_copy> make(tables& db, const std::filesystem::path& dir,
+                                  const tables::rewrite_fun& rewrite = {});
 
   /// Returns at most *max_bytes* from *offset* on; no data after the end.
   /// @returns `storage_failure` if the disk fails.

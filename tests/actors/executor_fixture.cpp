@@ -100,7 +100,6 @@ proto::Assignment executor_fixture::make(const attempt_key& k,
 void executor_fixture::assign(std::vector<proto::Assignment> items) {
   proto::Assignments x;
   x.set_number(++script->assignments);
-  x.set_can_adopt(true);
   for (auto& it : items)
     *x.add_items() = std::move(it);
   self->send(aut, std::move(x));

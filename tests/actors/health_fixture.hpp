@@ -4,6 +4,7 @@
 #pragma once
 
 #include "actors/health/state_monitor.hpp"
+#include "runtime/release.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 #include <deque>
@@ -55,10 +56,11 @@ struct health_fixture : manager_fixture {
     consume_messages();
   }
 
-  static proto::NodeCard card_of(const std::string& node) {
+  proto::NodeCard card_of(const std::string& node) const {
     proto::NodeCard x;
     x.set_address(node + ":1");
     x.set_worker(true);
+    x.set_version(version);
     return x;
   }
 
@@ -135,6 +137,8 @@ struct health_fixture : manager_fixture {
     return look(node).address();
   }
 
+  /// The version of Coppice that nodes report.
+  std::string version{oldest_supported_release};
   /// Result of probing each address.
   std::map<std::string, net::probe_result> listening;
   std::vector<std::string> probed;

@@ -30,9 +30,7 @@ manager_fixture::~manager_fixture() {
 }
 
 tables_options manager_fixture::tables_setup() const {
-  auto x = quick_tables();
-  x.environment.new_format = format;
-  return x;
+  return quick_tables(format);
 }
 
 void manager_fixture::start_log() {
@@ -188,6 +186,7 @@ void manager_fixture::send_hello(
   out.set_node(x->node);
   out.set_incarnation(x->incarnation);
   out.set_protocol(protocol_version);
+  out.set_format(x->format);
   out.set_slots(4);
   out.set_connection(++x->connection);
   for (auto& kind : x->kinds) {

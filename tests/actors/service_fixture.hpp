@@ -62,6 +62,9 @@ struct service_fixture : manager_fixture {
     if (state == node_state::down)
       x.cause = down_cause::refused;
     x.changed = {1, ++list_changes};
+    proto::NodeCard card;
+    card.add_service_classes("counter");
+    x.card = card.SerializeAsString();
     auto rows = std::make_shared<const std::vector<node_entry>>(1, x);
     self->send(placer, node_news{rows});
     consume_messages();
@@ -111,6 +114,7 @@ struct service_fixture : manager_fixture {
     proto::ServiceSpec x;
     x.set_name(service);
     x.set_form(proto::NATIVE_SERVICE);
+    x.set_native_class("counter");
     return x;
   }
 

@@ -5,6 +5,7 @@
 
 #include "actors/messages.hpp"
 #include "actors/replies.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 
@@ -21,6 +22,7 @@ struct worker_probe {
   std::string node;
   uint64_t incarnation = 1;
   uint64_t connection = 0;
+  uint32_t format = tables_format;
   std::vector<std::string> kinds;
   std::vector<std::string> labels;
   std::vector<proto::WorkOffer> offers;
@@ -57,6 +59,7 @@ inline worker_actor::behavior_type probe(worker_actor::pointer,
       probed->logs.push_back(x);
       proto::Reply reply;
       reply.mutable_log()->set_data("output of " + x.id());
+      reply.mutable_log()->set_complete(true);
       return reply;
     },
   };

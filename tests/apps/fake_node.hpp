@@ -5,6 +5,8 @@
 
 #include "actors/links/middleman.hpp"
 #include "actors/messages.hpp"
+#include "storage/tables/formats.hpp"
+#include "tests/support/publish.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -26,6 +28,17 @@ namespace coppice::test {
 /// Returns the answer of a manager; `nullopt` if it never answers.
 using fake_answer
   = std::function<std::optional<proto::Reply>(const proto::Request&)>;
+
+/// Returns *answer*, except for the client's check of the manager's release.
+inline fake_answer of_this_release(fake_answer answer) {
+  return [answer](const proto::Request& x) -> std::optional<proto::Reply> {
+    if (!x.has_managers() || !x.stale())
+      return answer(x);
+    proto::Reply reply;
+    reply.mutable_managers()->set_format(oldest_served_format);
+    return reply;
+  };
+}
 
 /// The actor of a fake node.
 inline api_actor::behavior_type fake_api(api_actor::pointer self,
@@ -56,8 +69,8 @@ public:
     system_ = std::make_unique<caf::actor_system>(config_);
     api_ = system_->spawn(fake_api, std::move(answer));
     auto bound
-      = net::publish(*system_, caf::actor_cast<caf::strong_actor_ptr>(api_),
-                     system_->message_types(api_), "127.0.0.1", port);
+      = test::publish(*system_, caf::actor_cast<caf::strong_actor_ptr>(api_),
+                      system_->message_types(api_), "127.0.0.1", port);
     if (!bound)
       throw std::runtime_error("cannot publish");
     port_ = *bound;

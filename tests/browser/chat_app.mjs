@@ -7,7 +7,7 @@ import { createServer } from 'node:http';
 import { createRequire } from 'node:module';
 import { text } from 'node:stream/consumers';
 
-const { Server } = createRequire(`${process.env.MODULES}/`)('ws');
+const { WebSocketServer } = createRequire(`${process.env.MODULES}/`)('ws');
 
 /// Runs in the page: opens the WebSocket, and reconnects whenever it closes.
 function chat(prefix) {
@@ -45,7 +45,8 @@ const server = createServer(async (request, answer) => {
   }
 });
 
-const sockets = new Server({ server, perMessageDeflate: true, verifyClient: ({ req }) => Boolean(userOf(req)) });
+const verifyClient = ({ req }) => Boolean(userOf(req));
+const sockets = new WebSocketServer({ server, perMessageDeflate: true, verifyClient });
 sockets.on('connection', (socket, request) => socket.on('message', (line) => {
   for (const other of sockets.clients) other.send(`${userOf(request)}: ${line}`);
 }));

@@ -13,9 +13,9 @@ import subprocess
 import sys
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "process/trials"))
+sys.path.append(str(HERE.parent / "process"))
 
-from visited_site import visit  # noqa: E402
+from harness.visited_site import visit  # noqa: E402
 
 
 def run(site, modules):

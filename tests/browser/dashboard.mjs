@@ -518,6 +518,7 @@ await check('a gateway that is killed is said, and it goes on by itself', async 
   return why;
 }, true);
 
+// The gateway requires tokens from here on.
 await check('a token is asked for, allows what it may, and is revoked at once', async () => {
   const [token] = run('token', 'create', 'anna', '--role', 'viewer').match(/coppice_\S+/);
   const page = await open('#/nodes/b');
@@ -529,8 +530,7 @@ await check('a token is asked for, allows what it may, and is revoked at once', 
   const buttons = await page.locator('main .actions button').count();
   const stored = await page.evaluate(() => document.cookie);
   run('token', 'revoke', 'anna');
-  // That was the last one: without tokens, this machine may do anything.
-  await page.getByText(/This cluster requires a token|^admin$/).first().waitFor({ timeout: patience });
+  await page.getByRole('heading', { name: 'This cluster requires a token' }).waitFor({ timeout: patience });
   await page.close();
   if (buttons) return `${buttons} buttons for who may only look`;
   return stored.includes(token) ? 'it is in a cookie, which other ports would get' : undefined;

@@ -17,21 +17,12 @@ import sys
 import time
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "process/trials"))
-from clocked_cluster import eventually, try_out  # noqa: E402
-from secure_cluster import HOST, SecureCluster  # noqa: E402
-from switched_cluster import enter_own_network, ip  # noqa: E402
+sys.path.append(str(HERE.parent / "process"))
+from harness.clocked_cluster import eventually, try_out  # noqa: E402
+from harness.secure_cluster import HOST, SecureCluster  # noqa: E402
+from harness.switched_cluster import add_host, enter_own_network, ip  # noqa: E402
 
 CLIENT = ["ip", "netns", "exec", "client"]
-
-
-def add_host(name, number):
-    """Adds a network namespace that can reach only the managers."""
-    ip(f"netns add {name}", f"link add {name} type veth peer name eth0 netns {name}",
-       f"addr add 10.8.{number}.1/24 dev {name}", f"link set {name} up")
-    subprocess.run(["ip", "-n", name, "-batch", "-"], text=True, check=True, input=(
-        f"addr add 10.8.{number}.2/24 dev eth0\nlink set eth0 up\nlink set lo up\n"
-        f"route add {HOST} via 10.8.{number}.1"))
 
 
 class Laptop:
@@ -107,8 +98,8 @@ def use_jupyter(x):
 
 def run(binary, folder):
     ip("link set lo up", f"address add {HOST}/32 dev lo")
-    add_host("worker", 1)
-    add_host("client", 2)
+    add_host("worker", 1, HOST)
+    add_host("client", 2, HOST)
     with SecureCluster(binary, folder / "cluster", 8000, "abc", node_roles="manager") as cluster:
         cluster.add_worker("w", {"node.listen": "10.8.1.2:8000"}).prefix = ["ip", "netns", "exec", "worker"]
         cluster.found()

@@ -13,9 +13,9 @@ import time
 
 HERE = pathlib.Path(__file__).resolve().parent
 ROOT = HERE.parent.parent
-sys.path.append(str(ROOT / "tests/process/trials"))
+sys.path.append(str(ROOT / "tests/process"))
 
-from clocked_cluster import Node, eventually, free_ports, try_out # pylint: disable=unused-import,wrong-import-position
+from harness.clocked_cluster import Node, eventually, free_ports, try_out  # noqa: E402, F401
 
 SERVICES = """
 [service.sessions]

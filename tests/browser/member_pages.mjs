@@ -52,6 +52,7 @@ for (const [who, all] of Object.entries(visits)) {
   page.on('pageerror', (x) => problems.push(x.message));
   page.on('response', (x) => x.status() >= 400 && problems.push(`${x.status()} for ${x.url()}`));
   await page.goto(`${address}#token=${tokens[who]}`);
+  await page.getByRole('button', { name: 'Sign out' }).waitFor();
   for (const [hash, loaded, expected] of all) {
     console.log(who, hash);
     await page.evaluate((x) => { location.hash = `#/${x}`; }, hash);

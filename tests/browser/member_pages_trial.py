@@ -14,9 +14,9 @@ import sys
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-sys.path.append(str(HERE.parent / "process/trials"))
-from clocked_cluster import SKIPPED  # noqa: E402
-from secure_cluster import SecureCluster, enter_namespace  # noqa: E402
+sys.path.append(str(HERE.parent / "process"))
+from harness.clocked_cluster import SKIPPED  # noqa: E402
+from harness.secure_cluster import SecureCluster, enter_namespace  # noqa: E402
 
 PEOPLE = {"ann": ["member", "--product=one"], "bo": ["member", "--product=one"], "cy": ["member", "--product=two"],
           "olga": ["operator"], "ada": ["admin"]}

@@ -7,7 +7,7 @@ Every fenced block names its language. The program checks `toml` blocks as
 definitions, and `ini` blocks as a node's configuration or as services. In `sh`
 and `console` blocks it checks the files that `cat` shows or a heredoc writes,
 by their suffix. Whatever else looks like such a file is a fault, so that no
-example goes unchecked.
+example goes unchecked. The manual must cite each file of docs/measurements.
 """
 
 import argparse
@@ -22,7 +22,9 @@ import tempfile
 import urllib.parse
 
 SOURCE_FOLDERS = ["actors", "apps", "bench", "cmake", "config", "dashboard", "docs", "examples", "gateway", "packaging",
-                  "planning", "proto", "runtime", "scripts", "sdk", "storage", "tests"]
+                  "planning", "proto", "runtime", "scripts", "sdk", "storage", "tests",
+                  # Not all of worker/, because the paths of its actors begin the same way.
+                  "worker/commands", "worker/environments", "worker/folders", "worker/kinds"]
 # The docs name a header and its source without their suffix.
 IMPLIED_SUFFIXES = ["", ".hpp", ".cpp"]
 
@@ -137,6 +139,9 @@ def diagnostics_for(example, program):
         for names in re.findall(r"^(?:input|setup) = (.*)", text, re.MULTILINE):
             for file in re.findall(r"\w[\w.-]*", names):
                 pathlib.Path(folder, file).touch()
+        columns = sorted(set(re.findall(r"{{item\.(\w+)", text)))
+        for table in re.findall(r'^table = "(.*?)"', text, re.MULTILINE):
+            pathlib.Path(folder, table).write_text(",".join(columns) + "\n" + ",".join(["src"] * len(columns)), "utf-8")
         pathlib.Path(folder, "s3-keys").write_text("aws_access_key_id = a\naws_secret_access_key = b\n", "ascii")
         done = subprocess.run([program, *arguments], cwd=folder, stdin=subprocess.DEVNULL, capture_output=True,
                               encoding="utf-8", errors="replace", timeout=60)
@@ -202,6 +207,13 @@ def path_faults(page, root, counts):
                 yield number, f"there is no source path {name}"
 
 
+def uncited_measurements(root):
+    """Returns the files of docs/measurements that no other part of the manual links to."""
+    folder = root / "docs/measurements"
+    manual = "".join(page.read_text() for page in (root / "docs").rglob("*.md") if page.parent != folder)
+    return [x.name for x in sorted(folder.glob("*")) if x.suffix != ".md" and f"measurements/{x.name})" not in manual]
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("program", type=pathlib.Path, help="the path of coppice")
@@ -220,6 +232,7 @@ def main():
         found = [*example_faults(page, program, counts), *link_faults(page, path, counts),
                  *path_faults(page, root, counts)]
         faults += [f"{path.relative_to(root)}:{number}: {text}" for number, text in sorted(found)]
+    faults += [f"docs/measurements/{name}: no page of the manual cites it" for name in uncited_measurements(root)]
     faults += [f"found no {what} in {root}" for what, count in counts.items() if count == 0]
     for fault in faults:
         print(fault)

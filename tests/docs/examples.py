@@ -16,8 +16,8 @@ import time
 from check_docs import read_page
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.append(str(ROOT / "tests/process/trials"))
-from clocked_cluster import PATIENCE, Node  # noqa: E402
+sys.path.append(str(ROOT / "tests/process"))
+from harness.clocked_cluster import PATIENCE, Node  # noqa: E402
 
 # Replacements that shorten the examples, which are slow to give a person time to type.
 SPEEDUPS = {

@@ -7,8 +7,8 @@ import concurrent.futures
 import pathlib
 import sys
 
-from examples import ROOT, Reader  # Adds the folder of clocked_cluster to sys.path.
-from clocked_cluster import free_ports, try_out
+from examples import ROOT, Reader  # Makes harness importable.
+from harness.clocked_cluster import free_ports, try_out
 
 # tests/python/manual_test.py, snakemake_trial.py and gang_programs_trial.py run these guides.
 TESTED_ELSEWHERE = ["functions.md", "snakemake.md", "several-nodes.md"]

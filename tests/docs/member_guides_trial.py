@@ -13,8 +13,8 @@ import shutil
 import sys
 import tempfile
 
-from examples import ROOT, Reader  # Adds the folder of clocked_cluster to sys.path.
-from clocked_cluster import SKIPPED, free_ports
+from examples import ROOT, Reader  # Makes harness importable.
+from harness.clocked_cluster import SKIPPED, free_ports
 
 # Other trials run these guides, which have no console blocks or need other programs.
 TESTED_ELSEWHERE = ["functions.md", "snakemake.md"]

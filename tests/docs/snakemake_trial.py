@@ -10,8 +10,8 @@ import pathlib
 import signal
 import sys
 
-from examples import ROOT, Reader  # Adds the folder of clocked_cluster to sys.path.
-from clocked_cluster import eventually, free_ports, try_out
+from examples import ROOT, Reader  # Makes harness importable.
+from harness.clocked_cluster import eventually, free_ports, try_out
 
 JOBS = 12
 KILLS_AT = [2, 6, 10]

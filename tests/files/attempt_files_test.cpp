@@ -5,6 +5,7 @@
 
 #include "files/attempt_files.hpp"
 
+#include "files/changed_inputs.hpp"
 #include "files/chunk_cache.hpp"
 #include "files/folder_fetcher.hpp"
 #include "files/folder_reader.hpp"
@@ -12,7 +13,6 @@
 #include "files/resume_files.hpp"
 #include "files/unnamed_files.hpp"
 #include "runtime/os/files.hpp"
-#include "runtime/worker/folder_rules.hpp"
 #include "tests/files/memory_cluster.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -33,6 +33,13 @@ std::string paths_in(const manifest& xs) {
   for (auto& x : xs)
     out += x.path() + (x.target().empty() ? "" : ">" + x.target()) + ' ';
   return out;
+}
+
+std::string paths_in(const scanned_files& xs) {
+  manifest entries;
+  for (auto& x : xs)
+    entries.push_back(x.entry);
+  return paths_in(entries);
 }
 
 struct fixture : memory_cluster {
@@ -87,6 +94,28 @@ struct fixture : memory_cluster {
     return unwrap(read_file(out / "work" / name));
   }
 
+  /// Does what `coppice checkpoint` does for the file or folder *name*.
+  folder_snapshot capture(const char* name) const {
+    const placed_inputs placed{at.folder};
+    auto saved = folder_snapshot::read(at.folder / saved_list_entry, {});
+    auto x = unwrap(capture_snapshot(
+      {at, read_snapshot_rules(at.folder), placed, saved, work / name},
+      {at.folder / moment_entry, [&](const scanned_file& y) {
+         return !placed.contains(y) && !saved.find_stored(y);
+       }}));
+    unwrap(x.write(at.folder / moment_entry / snapshot_list_entry));
+    return x;
+  }
+
+  /// Makes the files in the working folder the inputs of the attempt.
+  proto::TaskFiles place_inputs() {
+    proto::TaskFiles files;
+    files.add_inputs()->set_tree(unwrap(store(work)).tree.id());
+    unwrap(placed_inputs::record(
+      at, *unwrap(cached_manifest(access(), files.inputs(0).tree())), {}));
+    return files;
+  }
+
   /// Downloads the entries *xs* of the attempt's folder into `out`.
   result<> get(manifest xs) {
     auto to = unwrap(target_folder::open(out, {}));
@@ -131,6 +160,9 @@ CAF_TEST(an output that is missing or too large costs no other) {
   CAF_CHECK(is_missing_output(both) && is_beyond_limits(both));
   CAF_CHECK(left_outputs_unstored(both)
             && !left_outputs_unstored(missing.error()));
+  // A failed task stores only the message.
+  for (auto& x : {missing.error(), both, store_all({"."}).error()})
+    CAF_CHECK(restore_output_error(x.message).cause == x.cause);
 }
 
 CAF_TEST(links into the folder work wherever it is placed) {
@@ -154,17 +186,18 @@ CAF_TEST(a link to resume from brings what it points to) {
   fs::create_symlink("real", work / "way");
   CAF_CHECK_EQUAL(
     paths_of(unwrap(files.save_ended(access())).value().tree.id()),
-    "work/epoch-7 work/latest>epoch-7 work/real work/real/state "
+    "work work/epoch-7 work/latest>epoch-7 work/real work/real/state "
     "work/way>real ");
   fs::remove(work / "latest");
   fs::create_symlink("/etc/passwd", work / "latest");
   CAF_CHECK(!files.check_fit(access()));
 }
 
-CAF_TEST(all links on the way to a restart file are saved) {
-  auto files = track_restart_files({"state"});
+CAF_TEST(all links on the way to a restart file count as restart files) {
+  proto::TaskFiles files;
+  files.add_resume("state");
   write_text(work / "v3/file", "3");
-  write_text(work / "v3/other", "not saved");
+  write_text(work / "v3/other", "no progress");
   fs::create_symlink("v3", work / "current");
   std::string expected = "work/current>v3 ";
   std::string target = "current/file";
@@ -174,9 +207,8 @@ CAF_TEST(all links on the way to a restart file are saved) {
     target = name;
   }
   fs::create_symlink(target, work / "state");
-  CAF_CHECK_EQUAL(
-    paths_of(unwrap(files.save_ended(access())).value().tree.id()),
-    expected + "work/state>o work/v3/file ");
+  CAF_CHECK_EQUAL(paths_in(unwrap(scan_restart_files(at, files))),
+                  expected + "work/state>o work/v3/file ");
 }
 
 CAF_TEST(only files that have changed make a copy) {
@@ -250,9 +282,7 @@ CAF_TEST(an input that the command has removed stays away) {
   input.set_tree(unwrap(store(out)).tree.id());
   auto how = access();
   how.cache = std::make_shared<chunk_cache>(folder.path() / "cache", 1 << 20);
-  unwrap(fetch_inputs(how, at, spec,
-                      {spec.exec().files().resume().begin(),
-                       spec.exec().files().resume().end()}));
+  unwrap(fetch_inputs(how, at, spec, covered_part({}, files)));
   CAF_CHECK(fs::exists(work / "program") && !fs::exists(work / "todo"));
 }
 
@@ -312,7 +342,7 @@ CAF_TEST(a file that changes or goes during a fetch is named) {
   CAF_CHECK(std::distance(fs::directory_iterator{out}, {}) == 3);
 }
 
-CAF_TEST(a checkpoint has the outputs so far but they are no progress) {
+CAF_TEST(a checkpoint has all other files but they are no progress) {
   proto::TaskFiles named;
   named.add_outputs("frames");
   named.add_outputs("later");
@@ -325,27 +355,32 @@ CAF_TEST(a checkpoint has the outputs so far but they are no progress) {
   write_text(work / "state", "1");
   auto first = unwrap(files.save_running(access(), no_pause)).value();
   CAF_CHECK_EQUAL(paths_of(first.tree.id()),
-                  "work/frames work/frames/1 work/state ");
-  CAF_CHECK(first.info.outputs_size() == 2);
+                  "work work/frames work/frames/1 work/state ");
   write_text(work / "frames/2", "2");
   auto second = files.save_ended(access());
   CAF_CHECK(unwrap(second).value().info.digest() == first.info.digest());
   CAF_CHECK_EQUAL(text_in(second, "frames/2"), "2");
 }
 
-CAF_TEST(a checkpoint has the folders and links on the way to its outputs) {
+CAF_TEST(excludes remove neither restart files nor outputs with that name) {
   proto::TaskFiles named;
-  named.add_outputs("empty/log");
-  named.add_outputs("link/log");
-  auto files = track_restart_files({"state"}, named);
-  for (auto* name : {"empty", "real"})
-    fs::create_directory(work / name);
-  fs::create_symlink("real", work / "link");
-  for (auto* name : {"state", "empty/other", "link/log"})
+  named.add_outputs("build/log");
+  named.add_excludes("build");
+  named.add_excludes("*.tmp");
+  auto files = track_restart_files({"state.tmp"}, named);
+  for (auto* name : {"state.tmp", "other.tmp", "build/log", "build/o", "plot"})
     write_text(work / name, "1");
   CAF_CHECK_EQUAL(
     paths_of(unwrap(files.save_ended(access())).value().tree.id()),
-    "work/empty work/link>real work/real work/real/log work/state ");
+    "work work/build/log work/plot work/state.tmp ");
+}
+
+CAF_TEST(a new folder is progress unless it is the one for restart files) {
+  auto files = track_restart_files({"done"});
+  fs::create_directory(work / "done");
+  CAF_CHECK(!unwrap(files.save_ended(access())));
+  fs::create_directory(work / "done/1");
+  CAF_CHECK(unwrap(files.save_ended(access())));
 }
 
 CAF_TEST(writing the same restart files again is no progress) {
@@ -355,22 +390,20 @@ CAF_TEST(writing the same restart files again is no progress) {
                                           - std::chrono::hours{hours});
     proto::TaskFiles named;
     named.add_resume("state");
-    return digest_restart_files(unwrap(scan_restart_files(at, named, false)));
+    return digest_restart_files(unwrap(scan_restart_files(at, named)));
   };
   CAF_CHECK(digest_with("a", 1) == digest_with("a", 2));
   CAF_CHECK(digest_with("a", 1) != digest_with("b", 1));
 }
 
-CAF_TEST(restart files are saved alone if the outputs do not fit) {
+CAF_TEST(a checkpoint is stored whole or not at all) {
   policy.max_own_bytes = 150'000;
   proto::TaskFiles named;
   named.add_outputs("big");
   auto files = track_restart_files({"state"}, named);
   write_text(work / "big", std::string(200'000, 'b'));
   write_text(work / "state", std::string(100'000, 's'));
-  auto saved = unwrap(files.save_ended(access())).value();
-  CAF_CHECK_EQUAL(paths_of(saved.tree.id()), "work/state ");
-  CAF_CHECK(saved.info.outputs().empty() && !files.outputs_failure().empty());
+  CAF_CHECK(files.save_ended(access()).error().code == ec::storage_failure);
 }
 
 CAF_TEST(an old output is read again only if it was edited) {
@@ -393,29 +426,12 @@ CAF_TEST(an old output is read again only if it was edited) {
   }
 }
 
-CAF_TEST(a file that each attempt leaves behind hides no other warning) {
-  google::protobuf::RepeatedPtrField<std::string> xs;
-  for (uint32_t i = 1; i <= 5; ++i)
-    record_warning(left_behind_warning({at.key.task, i}, i < 5 ? "log" : "db"),
-                   xs);
-  CAF_REQUIRE_EQUAL(xs.size(), 2);
-  CAF_CHECK(xs[1].starts_with("it resumed without db"));
-  for (const auto* text : {"third", "fourth", "fifth"})
-    CAF_CHECK(record_warning(text, xs));
-  CAF_REQUIRE_EQUAL(xs.size(), 4);
-  CAF_CHECK_EQUAL(xs[3], "its log has more warnings");
-}
-
 CAF_TEST(an input is read again only if it was edited) {
   write_text(work / "data", std::string(17 << 20, 'a'));
-  proto::TaskFiles files;
+  auto files = place_inputs();
   files.add_resume(".");
-  files.add_inputs()->set_tree(unwrap(store(work)).tree.id());
-  placed_inputs::record(
-    at, *unwrap(cached_manifest(access(), files.inputs(0).tree())), {});
-  resume_files x{
-    at, files,
-    digest_restart_files(unwrap(scan_restart_files(at, files, false)))};
+  resume_files x{at, files,
+                 digest_restart_files(unwrap(scan_restart_files(at, files)))};
   x.mark_as_saved();
   write_text(work / "state", "1");
   auto how = access();
@@ -430,19 +446,120 @@ CAF_TEST(an input is read again only if it was edited) {
   CAF_CHECK(text_in(x.save_ended(how), "data").starts_with("ba"));
 }
 
-CAF_TEST(a checkpoint has companions and names the other files) {
-  proto::TaskFiles files;
-  files.add_outputs("*.csv");
-  files.add_excludes("*-journal");
-  auto x = track_restart_files({"db"}, files);
-  for (auto* name : {"db", "db-wal", "db-shm", "db-journal", "a.csv.part",
-                     "plot", "__pycache__/m"})
+CAF_TEST(the log of a database is saved and is progress if it is named) {
+  for (const std::string pattern : {"db", "db*"}) {
+    fs::remove(work / "db-wal");
+    auto x = track_restart_files({pattern.c_str()});
+    write_text(work / "db", pattern);
+    auto first = unwrap(x.save_ended(access())).value();
+    write_text(work / "db-wal", "2");
+    auto second = unwrap(x.save_ended(access())).value();
+    CAF_CHECK_EQUAL(paths_of(second.tree.id()), "work work/db work/db-wal ");
+    CAF_CHECK((second.info.digest() != first.info.digest())
+              == (pattern != "db"));
+  }
+}
+
+CAF_TEST(a named checkpoint has the folder of its moment) {
+  for (auto* name : {"in/kept", "in/gone", "in/gone later"})
     write_text(work / name, name);
-  auto saved = unwrap(x.save_ended(access())).value();
+  auto files = place_inputs();
+  fs::remove(work / "in/gone");
+  write_text(work / "rows", "1");
+  write_text(work / "state", "at 1");
+  CAF_CHECK_EQUAL(capture("state").copies.size(), 2u);
+  fs::remove_all(work / "in");
+  write_text(work / "rows", "1 2");
+  auto saved
+    = resume_files{at, files}.save_captured(access(), at.folder / moment_entry);
+  CAF_CHECK_EQUAL(text_in(saved, "rows") + text_in(saved, "in/gone later"),
+                  "1in/gone later");
+  proto::CheckpointHead head;
+  head.set_tree(saved.value()->tree.id());
+  *head.mutable_info() = saved.value()->info;
+  std::vector<std::string> updated;
+  CAF_CHECK_EQUAL(
+    paths_in(unwrap(read_updated_checkpoint(access(), head, files, updated))),
+    "checkpoint work work/in work/in/gone later work/in/kept work/rows "
+    "work/state ");
+}
+
+CAF_TEST(a checkpoint replaces inputs by the excludes of its moment) {
+  for (auto* name : {"in/a", "in/b"})
+    write_text(work / name, name);
+  auto files = place_inputs();
+  write_text(work / "state", "1");
+  files.add_excludes("a");
+  unwrap(write_snapshot_rules(at.folder, files));
+  capture("state");
+  files.set_excludes(0, "b");
+  auto saved = unwrap(resume_files{at, files}.save_captured(
+                        access(), at.folder / moment_entry))
+                 .value();
   CAF_CHECK_EQUAL(paths_of(saved.tree.id()),
-                  "work/a.csv.part work/db work/db-wal ");
-  CAF_REQUIRE_EQUAL(saved.info.warnings_size(), 1);
-  CAF_CHECK(saved.info.warnings(0).starts_with("it resumed without 'plot' ("));
+                  "checkpoint work work/in work/in/b ");
+  auto part = covered_part(saved.info, files);
+  CAF_CHECK(!is_covered_input(part, "in/a") && is_covered_input(part, "in/b"));
+}
+
+CAF_TEST(a checkpoint of an older worker replaces only what it names) {
+  proto::TaskFiles files;
+  files.add_resume("state.tmp");
+  files.add_excludes("*.tmp");
+  proto::CheckpointInfo old;
+  old.add_outputs("out");
+  auto part = covered_part(old, files);
+  CAF_CHECK(is_covered_input(part, "state.tmp")
+            && is_covered_input(part, "out/a"));
+  CAF_CHECK(!is_covered_input(part, "out/a.tmp")
+            && !is_covered_input(part, "b"));
+}
+
+CAF_TEST(a small file travels alone only if nothing else has changed) {
+  write_text(work / "in/a", "a");
+  place_inputs();
+  write_text(work / "state", "1");
+  CAF_CHECK(capture("state").is_only_change);
+  fs::create_directory(work / "marker");
+  CAF_CHECK(!capture("state").is_only_change);
+  fs::remove(work / "marker");
+  CAF_CHECK(capture("state").is_only_change);
+  fs::remove(work / "in/a");
+  CAF_CHECK(!capture("state").is_only_change);
+}
+
+CAF_TEST(a stored file is not copied again) {
+  write_text(work / "old", "old");
+  fs::last_write_time(work / "old", fs::last_write_time(work / "old")
+                                      - std::chrono::hours{1});
+  resume_files x{at, {}};
+  for (auto copies : {2u, 1u}) {
+    write_text(work / "state", std::to_string(copies));
+    CAF_CHECK_EQUAL(capture("state").copies.size(), copies);
+    CAF_CHECK(
+      text_in(x.save_captured(access(), at.folder / moment_entry), "old")
+      == "old");
+  }
+}
+
+CAF_TEST(undeclared files are what a command has made except for caches) {
+  for (auto* name : {"in/same", "in/edited"})
+    write_text(work / name, "in");
+  auto files = place_inputs();
+  files.add_excludes("*.tmp");
+  fs::create_directory(work / "empty");
+  CAF_CHECK(unwrap(find_unnamed_files(at, files)).empty());
+  for (auto* name : {"in/edited", "new", "a.tmp", "in/__pycache__/m",
+                     "env/pyvenv.cfg", "target/CACHEDIR.TAG"})
+    write_text(work / name, "out");
+  auto found = unwrap(find_unnamed_files(at, files));
+  unwrap(store_undeclared(access(), at, found));
+  CAF_CHECK_EQUAL(stored_outputs(), "empty in/edited new ");
+  policy.max_tree_bytes = 10'000'000;
+  write_text(work / "model", std::string(100'000, 'm'));
+  CAF_CHECK(
+    !store_undeclared(access(), at, unwrap(find_unnamed_files(at, files))));
+  CAF_CHECK_EQUAL(stored_outputs(), "empty in/edited new ");
 }
 
 CAF_TEST(a planned move needs space for the outputs that are not stored yet) {
@@ -456,6 +573,26 @@ CAF_TEST(a planned move needs space for the outputs that are not stored yet) {
             && x.check_fit(access()));
   write_text(work / "frames/2", std::string(1 << 20, '2'));
   CAF_CHECK(!x.check_fit(access()));
+}
+
+CAF_TEST(outputs for reuse have a digest without their times) {
+  auto later = 0;
+  auto content_of = [&](const std::string& text) {
+    write_text(work / "o", text);
+    fs::last_write_time(work / "o", fs::last_write_time(work)
+                                      + std::chrono::seconds{++later});
+    unwrap(store_all({"o"}));
+    return shard.read([&](auto& view) {
+      return get_task_files(view, at.key.task).outputs().content();
+    });
+  };
+  CAF_CHECK(content_of("a").empty());
+  at.is_reusable = true;
+  for (auto size : {size_t{1}, size_t{100'000}}) {
+    auto first = content_of(std::string(size, 'a'));
+    CAF_CHECK(content_of(std::string(size, 'a')) == first);
+    CAF_CHECK(content_of(std::string(size, 'b')) != first);
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

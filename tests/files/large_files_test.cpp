@@ -110,14 +110,28 @@ CAF_TEST(only chunks above 64 KiB leave the tables) {
   }
 }
 
-CAF_TEST(a client gives an input the same id before and after an upgrade) {
+CAF_TEST(a client gives an input the same id in every kind of store) {
   write_text(top / "file", std::string(mib, 'x'));
-  memory_cluster older;
+  memory_cluster without_chunk_files;
   auto client = worker_access();
   client.is_node = false;
-  auto before_upgrade
-    = unwrap(store_as(older.access(), top / "file")).tree.id();
-  CAF_CHECK(unwrap(store_as(client, top / "file")).tree.id() == before_upgrade);
+  auto in_tables
+    = unwrap(store_as(without_chunk_files.access(), top / "file")).tree.id();
+  CAF_CHECK(unwrap(store_as(client, top / "file")).tree.id() == in_tables);
+}
+
+CAF_TEST(the chunks of a row do not depend on the other rows) {
+  write_text(top / "file", std::string(mib, 'x'));
+  policy.max_tree_bytes = 300 * mib;
+  auto client = worker_access();
+  client.is_node = false;
+  auto files = unwrap(scan_files({{top / "file", "file"}}, {})).files;
+  auto alone = unwrap(store_contents(client, files, nullptr)).front();
+  for (auto i = 100; i < 356; ++i)
+    files.emplace_back(scanned_file{alone, {}, {}})
+      .entry.set_path("file" + std::to_string(i));
+  CAF_CHECK(
+    is_same_entry(unwrap(store_contents(client, files, nullptr))[0], alone));
 }
 
 CAF_TEST(limits follow the disk but never fall below those of the log) {
@@ -224,14 +238,14 @@ CAF_TEST(only the end of a growing file is copied) {
   proto::TaskFiles named;
   named.add_resume("log");
   resume_files saver{at, named};
-  std::string text(4 * mib + 10, 'a');
+  std::string text(8 * mib + 10, 'a');
   // Saves the file, and returns the disk space that its temporary copy used.
   auto save = [&] {
     write_text(work / "log", text);
     uint64_t copied = 0;
     auto tree = unwrap(saver.save_running(how, [&](bool) {
       if (struct stat file_status{};
-          ::stat((top / "attempt-copy/0").c_str(), &file_status) == 0)
+          ::stat((top / "attempt-copy/1").c_str(), &file_status) == 0)
         copied = static_cast<uint64_t>(file_status.st_blocks) * 512;
     }));
     unwrap(fetch(tree.value().tree.id(), top / "out", how));
@@ -245,6 +259,9 @@ CAF_TEST(only the end of a growing file is copied) {
   CAF_CHECK(of_growth < mib || of_growth >= text.size());
   CAF_MESSAGE("the copy took " << of_growth << " bytes");
   text[0] = 'b';
+  text += "more";
+  CAF_CHECK_GREATER(save(), 4 * mib);
+  text[5 * mib] = 'b';
   text += "more";
   save();
   text += "more";
@@ -279,7 +296,7 @@ CAF_TEST(tasks share one copy of a read - only input) {
   CAF_CHECK_EQUAL(unwrap(read_file(third.working_folder / "data/sub/a")),
                   "text");
   CAF_CHECK(check_readonly_inputs(third));
-  CAF_CHECK(is_changed_input(check_readonly_inputs(second).error()));
+  CAF_CHECK(!check_readonly_inputs(second));
 }
 
 CAF_TEST(another input may repeat a read - only one but not change it) {

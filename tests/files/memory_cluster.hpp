@@ -33,8 +33,6 @@ inline void write_text(const std::filesystem::path& file,
 class memory_cluster {
 public:
   memory_cluster() {
-    for (auto* x : {&cluster, &shard, &files_group})
-      x->edit([](auto& view) { put_format(view, files_format); });
     proto::Command first;
     first.mutable_shard()->add_founders(1);
     cluster.run(first);
@@ -72,11 +70,11 @@ public:
       if (auto stored = answer(first); !stored)
         return stored;
     }
-    auto& group
-      = x.file_marks().group() == cluster_group ? cluster
-        : x.has_file_marks() || x.has_outputs() || x.has_attach_files()
-          ? shard
-          : files_group;
+    auto& group = x.file_marks().group() == cluster_group ? cluster
+                  : x.has_file_marks() || x.has_outputs()
+                      || x.has_attach_files() || x.has_remove_outputs()
+                    ? shard
+                    : files_group;
     if (result<proto::Reply> out = proto::Reply{}; !changes_files(x)) {
       group.read([&](auto& view) { out = query_files(view, x); });
       return out;

@@ -1,11 +1,14 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "files/s3/calls.hpp"
 #include "files/s3/protocol.hpp"
 #include "runtime/files/file_object.hpp"
+#include "tests/support/temp_folder.hpp"
 
 #include <caf/test/unit_test.hpp>
 
+#include <fstream>
 #include <string>
 
 using namespace coppice;
@@ -28,7 +31,7 @@ std::string error_body(const std::string& code) {
 } // namespace
 
 CAF_TEST(keys are read from the section of the bucket or the default one) {
-  auto text = "\xEF\xBB\xBF[default]\r\naws_access_key_id=A\r\n"
+  auto text = "[default]\r\naws_access_key_id=A\r\n"
               "AWS_SECRET_ACCESS_KEY = \"a/b=\"\r\n# aws_access_key_id=X\r\n"
               "[ old ]\naws_access_key_id=B\naws_secret_access_key=b\n"
               "aws_session_token=t";
@@ -37,6 +40,13 @@ CAF_TEST(keys are read from the section of the bucket or the default one) {
   CAF_CHECK(parse_keys(text, "old").value().token == "t");
   CAF_CHECK(
     !parse_keys("[other]\naws_access_key_id=A\naws_secret_access_key=a", "b"));
+}
+
+CAF_TEST(a file of keys may have a byte order mark) {
+  test::temp_folder folder;
+  auto file = folder.path() / "keys";
+  std::ofstream{file} << "\uFEFFaws_access_key_id=A\naws_secret_access_key=a";
+  CAF_CHECK(read_keys(file, "b").value().id == "A");
 }
 
 CAF_TEST(a bucket has a URL and its objects have keys) {

@@ -30,9 +30,6 @@ public:
   };
 
   simulated_managers() {
-    for (auto* x : {&cluster, &shard, &files_group})
-      x->edit([](auto& view) { put_format(view, chunks_format); });
-    policy.format = chunks_format;
     policy.has_chunk_files = true;
     for (uint32_t tag = 1; tag <= 3; ++tag)
       members.push_back({add_disk(tag), true});

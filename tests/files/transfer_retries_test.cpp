@@ -39,6 +39,13 @@ CAF_TEST(the last checkpoint waits ten minutes even for a full store) {
   CAF_CHECK(!retries_after(x, ec::unreachable, 600s));
 }
 
+CAF_TEST(what never waits for space still waits for a manager) {
+  transfer_retries x{transfer_kind::checkpoint, true};
+  x.never_wait_for_space();
+  CAF_CHECK(!retries_after(x, ec::storage_failure, 0s));
+  CAF_CHECK(retries_after(x, ec::unreachable, 599s));
+}
+
 CAF_TEST(outputs wait for the store but not for files that keep changing) {
   transfer_retries x{transfer_kind::outputs};
   for (auto at = 0s; at < 100h; at += 10h)

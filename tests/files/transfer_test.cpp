@@ -3,6 +3,7 @@
 
 #include "files/chunk_cache.hpp"
 #include "files/object_writer.hpp"
+#include "files/tree_reader.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
 #include "tests/files/memory_cluster.hpp"
@@ -271,9 +272,9 @@ CAF_TEST(each piece finds its item in a stored list) {
   unwrap(store_items(access(), split));
   CAF_CHECK(split.count() == 30'000 && split.items().empty());
   for (auto i : {0u, 4'700u, 29'999u})
-    CAF_CHECK(unwrap(read_item(access(), split.stored_items(), i))
+    CAF_CHECK(unwrap(tree_reader{}.item(access(), split.stored_items(), i))
               == "/data/" + std::to_string(i));
-  CAF_CHECK(!read_item(access(), split.stored_items(), 30'000));
+  CAF_CHECK(!tree_reader{}.item(access(), split.stored_items(), 30'000));
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -54,7 +54,7 @@ coppice_add_fuzzer(crontab RUNS 1000
   SOURCES config/crontab/*.cpp)
 coppice_add_fuzzer(definition RUNS 2000
   SOURCES config/definitions/*.cpp config/crontab/toml_text.cpp
-    config/node/command_words.cpp config/node/quoting.cpp runtime/text/text_decoder.cpp)
+    config/node/command_words.cpp config/node/quoting.cpp)
 coppice_add_fuzzer(gauge RUNS 10000 SOURCES runtime/service/gauge_text.cpp)
 coppice_add_fuzzer(inputs RUNS 10000
   SOURCES runtime/files/ignore_rules.cpp runtime/spec/environment.cpp runtime/spec/script.cpp
@@ -63,7 +63,7 @@ coppice_add_fuzzer(json RUNS 5000
   SOURCES runtime/json/json_cutter.cpp runtime/json/json_shape.cpp)
 coppice_add_fuzzer(link RUNS 5000
   SOURCES runtime/link/frame_*.cpp runtime/link/bulk_[lw]*.cpp runtime/link/sliced_link.cpp)
-coppice_add_fuzzer(output RUNS 10000 SOURCES runtime/task/output_end.cpp)
+coppice_add_fuzzer(output RUNS 10000 SOURCES runtime/output/output_end.cpp)
 coppice_add_fuzzer(pages RUNS 5000
   SOURCES storage/lmdb/file_check.cpp storage/lmdb/lmdb_damage.cpp storage/lmdb/lmdb_pages.cpp
     storage/lmdb/row_checksum.cpp storage/lmdb/tree_walk.cpp)
@@ -80,7 +80,8 @@ coppice_add_fuzzer(spec RUNS 20000 SOURCES runtime/spec/spec_pattern.cpp)
 coppice_add_fuzzer(stranger RUNS 10000
   SOURCES tls/invitation.cpp runtime/access/identity.cpp runtime/os/frame.cpp)
 coppice_add_fuzzer(table RUNS 5000
-  SOURCES runtime/spec/csv_reader.cpp runtime/spec/item_table.cpp runtime/fill/item_fields.cpp)
+  SOURCES runtime/spec/csv_reader.cpp runtime/spec/item_table.cpp runtime/fill/item_fields.cpp
+    runtime/spec/table_header.cpp runtime/spec/row_files.cpp runtime/text/user_text.cpp)
 coppice_add_fuzzer(visitor RUNS 10000
   SOURCES gateway/forward/visitor_rules.cpp gateway/upstream/websocket_frames.cpp
     gateway/upstream/head_rules.cpp gateway/upstream/route_table.cpp

@@ -5,7 +5,6 @@
 #include "runtime/json/json_shape.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/spec/spec_json.hpp"
-#include "runtime/text/text_decoder.hpp"
 #include "tests/fuzz/property.hpp"
 
 #include <google/protobuf/struct.pb.h>
@@ -46,7 +45,7 @@ void check_item(const std::string& text) {
   Value parsed;
   if (!from_json(text, parsed))
     return;
-  check_depth(decode_text(text), parsed);
+  check_depth(text, parsed);
   auto& argv = member(member(parsed, "exec"), "argv");
   if (!is_spec || !argv.has_list_value())
     return;

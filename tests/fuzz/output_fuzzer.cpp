@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/task/output_end.hpp"
+#include "runtime/output/output_end.hpp"
 #include "runtime/text/utf8.hpp"
 #include "tests/fuzz/property.hpp"
 

@@ -13,9 +13,9 @@ import sys
 import tempfile
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(ROOT / "tests/process/trials"))
+sys.path.insert(0, str(ROOT / "tests/process"))
 
-from clocked_cluster import SKIPPED, Node, free_ports  # noqa: E402
+from harness.clocked_cluster import SKIPPED, Node, free_ports  # noqa: E402
 
 USAGE_SCRIPT = """import { list, run } from "./client.mjs";
 const url = process.argv[1];
@@ -38,7 +38,7 @@ def main(binary, description, modules, folder):
     (folder / "node_modules").symlink_to(modules / "node_modules")
     run("node_modules/.bin/openapi-typescript", description, "-o", "coppice.d.ts")
     (folder / "tsconfig.json").write_text('{"compilerOptions": {"strict": true, "module": "nodenext", "types": []}}')
-    run("node_modules/.bin/tsc", "--skipDefaultLibCheck")
+    run("node_modules/typescript-7/bin/tsc", "--skipDefaultLibCheck")
     ports = free_ports()
     http = f"127.0.0.1:{next(ports)}"
     node = Node(binary, folder, "a", next(ports), {"node.roles": "manager,worker,gateway", "http.listen": http,

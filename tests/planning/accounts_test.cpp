@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "planning/move_book.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_counts.hpp"
@@ -16,15 +17,9 @@ namespace {
 constexpr int64_t hour = 3'600'000;
 
 struct fixture : test::machine {
-  explicit fixture(uint32_t format = sharing_format) {
-    use_format(format);
+  explicit fixture(uint32_t format = tables_format) : machine(format) {
     now_ms = (20'000 * 24 + 23) * hour;
     enrol("n1", 1);
-  }
-
-  /// Raises the format version of the tables to *x*.
-  void use_format(uint32_t x) {
-    edit([x](auto& view) { state_machine::raise_format(view, x); });
   }
 
   proto::SubmitOutcome::Item submit_as(const std::string& who,
@@ -108,6 +103,30 @@ CAF_TEST(a dead attempt counts until its last sign and is lost after its save) {
   CAF_CHECK(usage().items(0).lost_slot_hours() == 2);
 }
 
+CAF_TEST(after a victim has ended the next plan sees only the other victims) {
+  move_book moves;
+  lease_book leases{lease_limits{}};
+  std::map<uint32_t, resources> classes;
+  std::vector<attempt_key> keys;
+  for (const auto& id : {begin(), begin()}) {
+    keys.push_back({key(id), 1});
+    leases.grant(keys.back(), {"n1", 1}, {}, {}, {});
+    leases.started(keys.back(), now_ms, {});
+    classes.emplace(row(id).task_class(), 1);
+  }
+  auto find_after = [&](int64_t ms) {
+    return read([&](auto& view) {
+      return moves.find(view, leases, classes, now_ms + ms);
+    });
+  };
+  moves.told(keys[1], now_ms);
+  moves.told({keys[0].task, 9}, now_ms);
+  auto first = find_after(6'000);
+  CAF_REQUIRE(first.size() == 1);
+  CAF_CHECK(first[0].key == keys[1] && first[0].is_leaving);
+  CAF_CHECK(find_after(7'000).size() == 2);
+}
+
 CAF_TEST(a key names the same task for another owner) {
   auto id = submit_as("ann", item("k")).id();
   CAF_CHECK(submit_as("bob", item("k")).duplicate());
@@ -154,7 +173,7 @@ CAF_TEST(older tables get no accounts until their format is raised) {
       [](auto& view) { return from_room(get_leased(view, 1).room()); });
   };
   CAF_CHECK(old.row(id).owner().empty() && held() == resources{});
-  old.use_format(sharing_format);
+  old.raise_format(sharing_format);
   CAF_CHECK((held() == resources{2, 3'072, 1}));
   old.finish(id, 1, proto::SUCCEEDED);
   CAF_CHECK(held() == resources{});

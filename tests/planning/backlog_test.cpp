@@ -10,6 +10,7 @@
 #include "planning/triggers/event_relay.hpp"
 #include "planning/triggers/node_firings.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/trust_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "tests/planning/trigger_fixture.hpp"
@@ -29,7 +30,8 @@ struct backlog_fixture : trigger_fixture {
     define(trigger("p/t", "e", true));
     set_worker(false);
     first = emit("e", "k");
-    work();
+    if (format >= oldest_served_format)
+      work();
   }
 
   /// Sends more events than the cluster keeps.
@@ -103,8 +105,7 @@ CAF_TEST(an event and its key outlast any number of others) {
 CAF_TEST(an upgrade keeps what waits and all keys) {
   backlog_fixture f{counts_format};
   CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
-  f.write(
-    [](auto& view) { state_machine::raise_format(view, backlog_format); });
+  f.cluster.raise_format(oldest_served_format);
   f.work();
   CAF_CHECK_EQUAL(f.backlog("p/t"), 1u);
   CAF_CHECK_EQUAL(f.emit("e", "k"), f.first);
@@ -119,6 +120,8 @@ CAF_TEST(a restore keeps events that have started nothing) {
     f.restore();
     for (auto i = 0; i < 10; ++i)
       f.emit("other");
+    if (format < oldest_served_format)
+      f.cluster.raise_format(oldest_served_format);
     CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 2u);
   }
 }
@@ -189,27 +192,32 @@ CAF_TEST(discarded events stay away after a restore) {
   CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 1u);
 }
 
-CAF_TEST(the paused trigger of a revoked member keeps no events) {
-  backlog_fixture f;
-  f.write([](table_view& view) {
-    proto::PersonRow ann;
-    ann.set_name("ann");
-    ann.set_is_member(true);
-    ann.set_is_revoked(true);
-    put_person(view, ann);
-    auto row = get_trigger(view, "p/t").value();
-    row.set_owner("ann");
-    put_definition(view, row);
-  });
-  f.set_paused(true, true);
-  proto::Command event;
-  event.mutable_note()->set_text("x");
-  event.mutable_note()->set_name("e");
-  event.mutable_note()->set_by("token root");
-  event.mutable_note()->set_is_by_admin(true);
-  f.cluster.run(event);
-  f.work();
-  CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
+CAF_TEST(the trigger of a revoked person is paused and keeps no events) {
+  for (auto is_member : {true, false}) {
+    backlog_fixture f;
+    f.write([&](table_view& view) {
+      proto::PersonRow ann;
+      ann.set_name("ann");
+      ann.set_is_member(true);
+      if (is_member)
+        put_person(view, ann);
+      auto row = get_trigger(view, "p/t").value();
+      row.set_owner("ann");
+      put_definition(view, row);
+    });
+    proto::Command revoke;
+    revoke.mutable_trust()->set_revoke("ann");
+    f.cluster.run(revoke);
+    proto::Command event;
+    event.mutable_note()->set_text("x");
+    event.mutable_note()->set_name("e");
+    event.mutable_note()->set_by("token root");
+    event.mutable_note()->set_is_by_admin(true);
+    f.cluster.run(event);
+    f.work();
+    CAF_CHECK_EQUAL(f.backlog("p/t"), 0u);
+    CAF_CHECK_EQUAL(f.starts_once_worker_is_up(), 0u);
+  }
 }
 
 CAF_TEST(no change strands a backlog unless it discards it) {

@@ -5,7 +5,9 @@
 // runs.
 
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/output/output_end.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -192,25 +194,38 @@ CAF_TEST(what a user cancels has no cause) {
   CAF_CHECK(x.failed_ids().empty());
 }
 
-CAF_TEST(a task keeps the output of its last ten attempts) {
-  cause_fixture x;
-  auto id = x.submit_task(12);
-  for (auto i = 0; i < 12; ++i)
-    x.crash(id);
-  CAF_CHECK(x.kept_outputs(id) == 10);
-  CAF_CHECK(x.aut.attempts(id).front().output().line() == "no price");
+CAF_TEST(a task keeps the output of its last attempts and shows ten) {
+  for (auto [format, kept] :
+       {std::pair{lasting_changes_format, 10U}, {tables_format, 100U}}) {
+    cause_fixture x{format};
+    auto id = x.submit_task(kept + 2);
+    for (auto i = 0U; i < kept + 2; ++i)
+      x.crash(id);
+    CAF_CHECK(x.kept_outputs(id) == kept);
+    CAF_CHECK(x.aut.attempts(id).front().output().line() == "no price");
+    auto task = x.task(id);
+    CAF_CHECK(task.attempts(task.attempts_size() - 11).output().data().empty());
+    CAF_CHECK(task.attempts(task.attempts_size() - 10).output().data()
+              == "no price");
+  }
 }
 
 CAF_TEST(a job in which everything fails keeps a bounded amount) {
   cause_fixture x;
   auto id = x.submit_task(2, 120);
+  x.aut.edit([&](table_view& view) {
+    auto row = *get_task(view, machine::key(id));
+    row.mutable_job()->set_log_bytes(max_log_bytes
+                                     - 5 * std::string{"no price"}.size());
+    put_task(view, machine::key(id), row);
+  });
   size_t kept = 0;
   for (auto round = 0; round < 2; ++round)
     for (uint32_t i = 0; i < 120; ++i)
       x.crash(x.piece(id, i));
   for (uint32_t i = 0; i < 120; ++i)
     kept += x.kept_outputs(x.piece(id, i));
-  CAF_CHECK_EQUAL(kept, 200u);
+  CAF_CHECK_EQUAL(kept, 205u);
   CAF_CHECK(x.kept_outputs(x.piece(id, 0)) == 2);
   auto last = x.task(x.piece(id, 119));
   CAF_CHECK_EQUAL(last.cause(), "on n1, exit 1: no price");
@@ -225,9 +240,7 @@ CAF_TEST(
   x.crash(c);
   x.crash(a);
   CAF_CHECK(x.failed_ids() == "1.1.3 1.1.1 ");
-  unwrap(x.aut.store().apply(
-    [](table_view& view) { state_machine::raise_format(view, causes_format); },
-    {{x.aut.store().applied() + 1, 1}, {}}));
+  x.aut.raise_format(causes_format);
   x.crash(b);
   CAF_CHECK(x.failed_ids() == "1.1.2 1.1.1 1.1.3 ");
   CAF_CHECK(x.failed_ids(x.aut.now_ms - 100'000) == "1.1.2 1.1.1 ");

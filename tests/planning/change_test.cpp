@@ -3,6 +3,7 @@
 
 #include "planning/node_rule_review.hpp"
 #include "planning/runs/retry_warnings.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/checkpoint_query.hpp"
 #include "storage/query/task_query.hpp"
 #include "tests/planning/change_fixture.hpp"
@@ -231,17 +232,13 @@ CAF_TEST(options that apply at once restart nothing) {
   CAF_CHECK(!aut.row(id).must_restart());
 }
 
-CAF_TEST(a restart adds restart files only if the folder is taken over) {
-  for (auto format : {kept_changes_format, lasting_changes_format}) {
-    fixture x{format};
-    auto id = x.submit(command());
-    CAF_REQUIRE(x.lease(id));
-    auto problem = x.change(id, R"({"exec": {"files": {"resume": ["a"]}}})",
-                            change_mode::now);
-    auto is_allowed = format == lasting_changes_format;
-    CAF_CHECK_EQUAL(has(problem, "would lose its files"), !is_allowed);
-    CAF_CHECK_EQUAL(x.aut.row(id).must_restart(), is_allowed);
-  }
+CAF_TEST(a restart can add restart files) {
+  auto id = submit(command());
+  CAF_REQUIRE(lease(id));
+  CAF_CHECK_EQUAL(
+    change(id, R"({"exec": {"files": {"resume": ["a"]}}})", change_mode::now),
+    "");
+  CAF_CHECK(aut.row(id).must_restart());
 }
 
 CAF_TEST(a new backoff ends the current one) {
@@ -420,7 +417,7 @@ CAF_TEST(grown memory stays booked after a node rule is lifted) {
   CAF_CHECK_EQUAL(booked_mib_after_growth(), 32u);
 }
 
-CAF_TEST(in format 26 changes give the rows that older managers get) {
+CAF_TEST(changes in format 26 are replayed by its rules) {
   CAF_CHECK(fixture{dependencies_format}.weight_of_corrected_piece() < 2);
   CAF_CHECK(fixture{dependencies_format}.priority_of_starting_job() == 0);
   CAF_CHECK(fixture{dependencies_format}.booked_mib_after_growth() == 16);

@@ -6,7 +6,6 @@
 
 #include "planning/triggers/trigger_planner.hpp"
 #include "storage/rows/definition_tables.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
 
@@ -35,8 +34,6 @@ proto::Command trigger(const std::string& name, const std::string& event) {
 }
 
 void begin(machine& x) {
-  unwrap(x.store().apply(
-    [](table_view& view) { put_format(view, tables_format); }, {{1, 1}, {}}));
   x.date_ms = begin_s * 1'000;
 }
 

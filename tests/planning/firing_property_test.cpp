@@ -27,7 +27,7 @@ class world : trigger_fixture {
 public:
   explicit world(uint32_t seed)
     : trigger_fixture(tiny_batch(seed),
-                      seed % 5 == 0 ? counts_format : tables_format),
+                      seed % 5 == 0 ? oldest_served_format : tables_format),
       random_(seed) {
     define(trigger("p/one", "e"));
     define(trigger("p/needy", "e", true));

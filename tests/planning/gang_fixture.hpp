@@ -48,14 +48,19 @@ struct gang_fixture : change_fixture {
   }
 
   /// Ends a rank of the current attempt.
-  void end_rank(uint32_t number, proto::TaskState outcome,
-                proto::Reason why = proto::REASON_UNSPECIFIED) {
+  /// @param details Further fields of the end.
+  proto::FinishOutcome::Item
+  end_rank(uint32_t number, proto::TaskState outcome,
+           proto::Reason why = proto::REASON_UNSPECIFIED,
+           const proto::FinishCommand::Item& details = {}) {
     proto::Command command;
     auto& x = *command.mutable_finish()->add_items()
       = machine::ending(rank(number), aut.row(id).attempt(), outcome,
                         "n" + std::to_string(number + 1));
     x.set_reason(why);
-    run(command);
+    x.set_started(why != proto::REFUSED_BY_NODE);
+    x.MergeFrom(details);
+    return run(command).finish().items(0);
   }
 
   proto::TaskRef id;

@@ -4,6 +4,7 @@
 // Tests how the ends of its ranks decide about a gang.
 
 #include "planning/tracking/node_results.hpp"
+#include "storage/query/work_offers.hpp"
 #include "tests/planning/gang_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -13,8 +14,38 @@ using namespace coppice;
 namespace {
 
 struct fixture : test::gang_fixture {
-  void stop_rank(uint32_t number) {
-    end_rank(number, proto::FAILED, proto::RANK_STOPPED);
+  proto::FinishOutcome::Item stop_rank(uint32_t number) {
+    return end_rank(number, proto::FAILED, proto::RANK_STOPPED);
+  }
+
+  /// Leases the gang again after its backoff.
+  bool restart_on(const std::vector<std::string>& nodes) {
+    aut.now_ms = std::max(aut.now_ms, aut.row(id).due_ms());
+    aut.wake(id);
+    return lease_on(nodes);
+  }
+
+  /// Runs a gang until its nodes stop. Rank 1 could not store its work.
+  void stop_all_nodes() {
+    begin();
+    launch();
+    proto::FinishCommand::Item unsaved;
+    unsaved.set_has_unsaved_work(true);
+    unsaved.set_node_wait_ms(60'000);
+    end_rank(0, proto::FAILED, proto::NODE_STOPPED);
+    end_rank(1, proto::FAILED, proto::NODE_STOPPED, unsaved);
+    stop_rank(2);
+  }
+
+  /// Returns whether the hello or the drain of *node* ends the gang's wait.
+  bool ends_wait(const std::string& node, const std::string& absent) {
+    proto::Command command;
+    *command.mutable_wake() = aut.read([&](auto& view) {
+      return end_waits_for(view, {node}, aut.now_ms + 60'000,
+                           [&](auto& x) { return x != absent; });
+    });
+    run(command);
+    return aut.row(id).due_ms() < aut.now_ms + 5'000;
   }
 
   proto::Attempt last_attempt() const {
@@ -54,7 +85,9 @@ CAF_TEST(ranks speak for their nodes only if their whole gang succeeds) {
     launch();
     auto gang = test::machine::key(id);
     auto results = [&] {
-      return aut.read([&](auto& x) { return results_of_gang(x, {gang, 1}); });
+      return aut.read([&](auto& x) {
+        return results_of_gang(x, {gang, 1}, {});
+      });
     };
     CAF_CHECK(aut.read([&](auto& view) {
       return comparable_attempts(view, gang, "n2", 0, {}).empty();
@@ -70,6 +103,96 @@ CAF_TEST(ranks speak for their nodes only if their whole gang succeeds) {
               == (outcome == proto::SUCCEEDED));
     if (outcome == proto::FAILED)
       cancel(id);
+  }
+}
+
+CAF_TEST(a failure counts against its node only if it decides) {
+  for (auto why : {proto::RANK_STOPPED, proto::NODE_GONE}) {
+    begin();
+    launch();
+    end_rank(1, proto::FAILED);
+    end_rank(0, proto::FAILED);
+    auto last = end_rank(2, proto::FAILED, why);
+    auto all = aut.read([&](auto& view) {
+      return results_of_gang(view, {test::machine::key(id), 1},
+                             last.deciding_end());
+    });
+    CAF_CHECK(all.at(0).says == node_evidence::nothing);
+    CAF_CHECK((all.at(1).says == node_evidence::bad)
+              == (why == proto::RANK_STOPPED));
+  }
+}
+
+CAF_TEST(the last try avoids the node of the rank that keeps failing) {
+  proto::FinishCommand::Item details;
+  details.set_avoid_ms(900'000);
+  begin(R"({"retry": {"attempts": 3}})");
+  for (auto tries : {1, 2}) {
+    CAF_REQUIRE(tries == 1 || restart_on({"n1", "n2", "n3"}));
+    launch();
+    end_rank(1, proto::FAILED, proto::ATTEMPT_FAILED, details);
+    end_rank(0, proto::FAILED, proto::ATTEMPT_FAILED, details);
+    stop_rank(2);
+    CAF_CHECK(aut.row(id).has_node_rule() == (tries == 2));
+  }
+  CAF_CHECK(std::ranges::count(needs(id).labels(), "@node!=n2") == 1);
+  CAF_CHECK(needs(id).nodes() == 3);
+}
+
+CAF_TEST(a rank at its time limit lets the others save until theirs) {
+  begin();
+  launch();
+  for (auto number : {1u, 0u})
+    end_rank(number, proto::FAILED, proto::ATTEMPT_TIMEOUT);
+  CAF_CHECK(!aut.row(id).gang().is_stopping());
+  end_rank(2, proto::FAILED);
+  CAF_CHECK(last_attempt().reason() == proto::ATTEMPT_TIMEOUT);
+}
+
+CAF_TEST(a gang with unsaved work waits until all its nodes are back) {
+  stop_all_nodes();
+  CAF_CHECK(!ends_wait("n1", "n2"));
+  CAF_CHECK(ends_wait("n2", ""));
+}
+
+CAF_TEST(a gang does not wait for a node that is written off) {
+  stop_all_nodes();
+  CAF_CHECK(ends_wait("n2", "n2"));
+}
+
+CAF_TEST(only the same ranks on the same nodes take over unsaved work) {
+  stop_all_nodes();
+  CAF_REQUIRE(restart_on({"n2", "n1", "n3"}));
+  CAF_CHECK(!aut.row(id).gang().takes_over());
+  stop_all_nodes();
+  CAF_REQUIRE(restart_on({"n1", "n2", "n3"}));
+  CAF_CHECK(aut.row(id).gang().takes_over());
+}
+
+CAF_TEST(a takeover is no try and is not repeated if it fails) {
+  stop_all_nodes();
+  CAF_REQUIRE(restart_on({"n1", "n2", "n3"}));
+  proto::FinishCommand::Item unsaved;
+  unsaved.set_has_unsaved_work(true);
+  for (auto number : {0u, 1u, 2u})
+    end_rank(number, proto::FAILED, proto::REFUSED_BY_NODE, unsaved);
+  CAF_CHECK(aut.row(id).tries() == 0);
+  CAF_REQUIRE(restart_on({"n1", "n2", "n3"}));
+  CAF_CHECK(!aut.row(id).gang().takes_over());
+}
+
+CAF_TEST(the files of a failed rank are taken over only after an outside stop) {
+  proto::FinishCommand::Item unsaved;
+  unsaved.set_has_unsaved_work(true);
+  unsaved.set_exit_status(3);
+  for (auto why : {proto::RANK_STOPPED, proto::NODE_STOPPED}) {
+    begin();
+    launch();
+    end_rank(1, proto::FAILED, proto::ATTEMPT_FAILED, unsaved);
+    end_rank(0, proto::FAILED, why);
+    stop_rank(2);
+    CAF_CHECK(last_attempt().has_unsaved_work()
+              == (why == proto::NODE_STOPPED));
   }
 }
 

@@ -5,6 +5,7 @@
 #include "runtime/event/event_data.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/planning/run_fixture.hpp"
 
@@ -18,7 +19,7 @@ using namespace coppice::test;
 namespace {
 
 struct loss_fixture : run_fixture {
-  explicit loss_fixture(uint32_t format = scripts_format)
+  explicit loss_fixture(uint32_t format = tables_format)
     : run_fixture(format) {}
 
   /// Leases a task and reports its success with a result of *bytes* bytes.

@@ -23,20 +23,12 @@ namespace coppice::test {
 
 /// Runs flows on a state machine. It plays the leader of a shard and its nodes.
 struct run_fixture {
-  explicit run_fixture(uint32_t format = tables_format) {
-    raise_format(format);
+  explicit run_fixture(uint32_t format = tables_format) : aut(format) {
     aut.enrol("n1", 1);
   }
 
-  void raise_format(uint32_t format) {
-    unwrap(aut.store().apply(
-      [=](table_view& view) { state_machine::raise_format(view, format); },
-      {{aut.store().applied() + 1, 1}, {}}));
-  }
-
   bool is_newest_format() const {
-    return aut.read([](auto& view) { return get_format(view); })
-           == tables_format;
+    return aut.format() == tables_format;
   }
 
   static proto::FlowJob& add(proto::Flow& to, const std::string& name,
@@ -110,7 +102,7 @@ struct run_fixture {
       x.mutable_retry()->set_takes_back_idle(is_newest_format());
     auto outcome = aut.run(std::move(x));
     for (auto& y : outcome.runs())
-      planner.changed(machine::key(y.run()), y.job());
+      planner.changed(y);
     return outcome;
   }
 
@@ -118,6 +110,7 @@ struct run_fixture {
   run_plan next_plan() {
     auto plan
       = aut.read([&](const table_view& view) { return planner.next(view); });
+    prepare(plan);
     batch_size turns;
     for (auto& x : plan.turns)
       demand(turns.try_add(x.spec.size() + x.turn.ByteSizeLong(), limits.batch),
@@ -216,9 +209,8 @@ struct run_fixture {
 
   /// Returns the command that retries a run with other definitions.
   result<proto::RetryCommand>
-  plan_latest(const proto::TaskRef& id,
-              const std::vector<proto::Flow>& flows) const {
-    proto::RetryLatestRequest request;
+  plan_latest(const proto::TaskRef& id, const std::vector<proto::Flow>& flows,
+              proto::RetryLatestRequest request = {}) const {
     request.set_id(to_string(machine::key(id)));
     for (auto& x : flows)
       *request.add_definitions()->mutable_flow() = x;
@@ -331,6 +323,9 @@ struct run_fixture {
 
   /// The binding by which the product came to this shard.
   uint32_t binding = 1;
+
+  /// Completes each plan.
+  std::function<void(run_plan&)> prepare = [](auto&) {};
 
   /// Sees each plan before it is carried out.
   std::function<void(const run_plan&)> on_plan = [](auto&) {};

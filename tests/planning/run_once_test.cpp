@@ -186,7 +186,7 @@ CAF_TEST(pieces and jobs run once) {
   proto::DefinitionCommand x;
   *add(*x.add_put() = flow(), "a").mutable_task() = command();
   CAF_CHECK_EQUAL(count_runs(job(start(x.put(0)), 0)), 3u);
-  record_retry_default(x);
+  record_defaults(x);
   CAF_CHECK_EQUAL(count_runs(job(start(x.put(0)), 0)), 1u);
 }
 

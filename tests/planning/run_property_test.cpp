@@ -354,7 +354,16 @@ private:
         if (x.has_task() && below(3) == 0)
           x.set_split(below(2) == 0 ? "" : std::to_string(below(6)));
       }
-    auto planned = plan_latest(run_, flows);
+    proto::RetryLatestRequest told;
+    told.add_reuse("*");
+    auto planned = plan_latest(run_, flows, told);
+    // A job with other pieces cannot be kept, so follow the advice.
+    while (!planned && is_over() && told.jobs_size() < outer_.jobs_size()) {
+      auto advice = planned.error().message;
+      advice.erase(0, advice.find("--from ") + 7);
+      told.add_jobs(advice.substr(0, advice.find(' ')));
+      planned = plan_latest(run_, flows, told);
+    }
     demand(static_cast<bool>(planned) == is_over(),
            "what has ended can be renewed");
     if (planned && apply_retry(planned.value()))

@@ -26,7 +26,7 @@ namespace {
 class competing_runs : public test::run_fixture {
 public:
   explicit competing_runs(uint32_t seed)
-    : run_fixture(seed % 3 == 0 ? backlog_format : tables_format),
+    : run_fixture(seed % 3 == 0 ? oldest_served_format : tables_format),
       rng_(seed) {
     flow_.set_runs(1 + below(2));
     flow_.set_attempts(1 + below(2));
@@ -42,8 +42,8 @@ public:
   /// Runs random actions, then checks that every run ends.
   void play() {
     for (auto i = 0; i < 300; ++i) {
-      if (i == 150)
-        raise_format(tables_format);
+      if (i == 150 && !is_newest_format())
+        aut.raise_format(tables_format);
       if (below(3) == 0)
         random_action();
       step();

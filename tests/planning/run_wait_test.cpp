@@ -15,8 +15,6 @@ using namespace coppice;
 namespace {
 
 struct fixture : test::run_fixture {
-  using run_fixture::run_fixture;
-
   /// Returns a flow that allows one run at a time, with a timeout of 10 s and a
   /// clean-up job.
   static proto::Flow serial_flow() {
@@ -159,22 +157,6 @@ CAF_TEST(a wait is not recorded once the run has begun) {
   CAF_CHECK(!is_queued(id));
 }
 
-CAF_TEST(earlier tables record nothing and their runs go on) {
-  fixture old{backlog_format};
-  auto first = old.start(serial_flow());
-  auto second = old.start(serial_flow());
-  auto fired = old.fire(serial_flow(), proto::OVERLAP_ALLOW, 5);
-  old.pass(9'000);
-  CAF_CHECK(!old.is_queued(second) && !old.aut.row(fired).cancel_requested());
-  old.raise_format(scripts_format);
-  old.pass(0);
-  CAF_CHECK(old.is_queued(second) && old.is_too_late(fired));
-  old.complete(first);
-  old.pass(9'000);
-  old.complete(second);
-  CAF_CHECK(old.state(second) == proto::SUCCEEDED);
-}
-
 CAF_TEST(a run that no node starts in time is skipped) {
   auto x = serial_flow();
   x.set_runs(0);
@@ -238,7 +220,7 @@ CAF_TEST(a run that is submitted late gets the time that is left) {
   trigger.mutable_schedule()->mutable_within()->set_seconds(60);
   auto left = [&](int64_t late_s) {
     return aut.read([&](const table_view& view) {
-      flow_reader flows{view};
+      flow_cache flows{view};
       due_run x{"p/t", "", "key"};
       x.late_s = late_s;
       test::unwrap(make_run(trigger, flows, {}, x));

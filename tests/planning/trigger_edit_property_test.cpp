@@ -9,7 +9,6 @@
 #include "planning/triggers/schedule_edits.hpp"
 #include "planning/triggers/trigger_planner.hpp"
 #include "runtime/trigger/firing.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
 #include "tests/support/tiny_batch.hpp"
@@ -51,8 +50,6 @@ public:
     : random_(seed),
       limit_(tiny_batch(seed)),
       is_on_node_(seed % 3 == 0) {
-    for (auto* x : {&cluster_, &node_})
-      x->edit([](table_view& view) { put_format(view, tables_format); });
     restart();
     edit_calendar();
   }
@@ -293,7 +290,7 @@ private:
   void restart() {
     leader_ = trigger_planner{"a", limit_};
     if (is_on_node_)
-      leader_.stand_at({.node = "w"});
+      leader_.stand_at({"w", {}, {}, {}});
   }
 
   void catch_up() {

@@ -22,8 +22,8 @@ namespace coppice::test {
 struct trigger_fixture {
   explicit trigger_fixture(batch_limit max_batch = {},
                            uint32_t format = tables_format)
-    : limit(max_batch) {
-    write([=](table_view& view) { put_format(view, format); });
+    : limit(max_batch),
+      cluster(format) {
     pass(0);
     set_worker(true);
   }

@@ -120,7 +120,7 @@ private:
     while (leader_.wake() && *leader_.wake() <= clock) {
       auto plan = cluster_.read(
         [&](const table_view& view) { return leader_.next(view, clock); });
-      demand(leader_.records().empty(), "all triggers can start");
+      store_records();
       demand(plan.runs.size() <= limit_.items, "a plan keeps its limit");
       for (auto& x : plan.runs)
         if (!try_run(x, clock))
@@ -128,6 +128,17 @@ private:
     }
     if (is_calm_ || chance(70))
       record(clock);
+  }
+
+  /// Stores which times the leader has found to be missed.
+  void store_records() {
+    for (auto& all = leader_.records(); !all.empty(); all.pop()) {
+      proto::Command command;
+      *command.mutable_definition() = all.seal_first();
+      demand(command.definition().put_firings().empty(),
+             "all triggers can start");
+      demand(!cluster_.run(command).definition().has_error(), "it is stored");
+    }
   }
 
   /// @returns false if the leader was killed.

@@ -85,8 +85,7 @@ struct value_run {
   /// Lets "a" report a result, as `coppice result` does.
   void report(const std::string& text) {
     std::vector<line_cutter::line> lines;
-    for (auto& x : result_protocol_lines(text))
-      line_cutter{}.append(x + "\n", lines);
+    line_cutter{}.append(result_protocol_line(text) + "\n", lines);
     progress_digest digest;
     for (auto& x : lines)
       digest.add(x, 0);

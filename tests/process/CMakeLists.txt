@@ -35,12 +35,12 @@ target_compile_definitions(process_tests PRIVATE
 
 # A trial is a program of its own: scripts/soak runs its full form.
 add_library(coppice_trial STATIC
-  trials/counting.cpp trials/fault_plan.cpp trials/faults.cpp trials/history.cpp
-  trials/journal.cpp trials/judgement.cpp trials/load.cpp trials/parts.cpp
-  trials/regeneration_place.cpp trials/trial_options.cpp trials/world.cpp)
+  harness/counting.cpp harness/fault_plan.cpp harness/faults.cpp harness/history.cpp
+  harness/journal.cpp harness/judgement.cpp harness/load.cpp harness/parts.cpp
+  harness/regeneration_place.cpp harness/trial_options.cpp harness/world.cpp)
 target_link_libraries(coppice_trial PUBLIC coppice_process_support)
 coppice_add_tests(trial_tests LABEL unit
-  SUITES "${CMAKE_CURRENT_SOURCE_DIR}/trials/trial_judgement_test.cpp"
+  SUITES "${CMAKE_CURRENT_SOURCE_DIR}/harness/trial_judgement_test.cpp"
   LIBRARIES coppice_trial)
 set(trials task_trial busy_trial autonomy_trial upgrade_trial split_trial flow_trial
   observer_trial service_trial regeneration_trial regeneration_latency)
@@ -94,7 +94,7 @@ coppice_add_test(process.damage_trial
   COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 1)
 foreach(name visitor secrets resources sharing people fleet daemons inputs registry names running members neighbours
     slurm slurm_answers shell output renewal resume slips state takeover change setups stop bench supervision shards
-    addresses gangs everyday)
+    addresses gangs everyday strangers pipelines)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
 coppice_add_test(process.user_code_trial NEEDS faulty-node
@@ -110,6 +110,6 @@ foreach(store managers imitation)
 endforeach()
 coppice_add_test(process.large_files_trial
   COMMAND trials/large_files_trial.py ${coppice} --megabytes 96 --replacements 3)
-# promtool is there if scripts/install-prometheus has run.
+# promtool is there if scripts/install/prometheus has run.
 coppice_add_test(process.monitoring_trial
   COMMAND trials/monitoring_trial.py ${coppice} "${PROJECT_SOURCE_DIR}/build/prometheus")

@@ -68,6 +68,14 @@ CAF_TEST(mistakes are one line and change nothing) {
   // A node that is running, or has run.
   CAF_REQUIRE(
     eventually([&] { return fs::exists(node.data() / "cluster-id"); }));
+  // The backup of another cluster.
+  CAF_CHECK_EQUAL(back_up(address, {"--force"}).code, 0);
+  good = read_file(file);
+  real_node other{folder.path(), "n2"};
+  other.start();
+  refused(back_up(other.address(), {"--force"}), "backup of another cluster");
+  CAF_CHECK(read_file(file) == good);
+  CAF_CHECK_EQUAL(other.stop(), 0);
   auto before = contents(node.data());
   refused(restore(config_of(node)), "move the folder away");
   CAF_CHECK_EQUAL(await_end(*c, submit(*c, {noop()}).at(0)).state(),

@@ -163,7 +163,8 @@ CAF_TEST(with overlap no request fails through good and bad deploys) {
   CAF_CHECK_EQUAL(failures.get(), 0);
   auto listed = http_socket{port}.ask("GET", "/v1/services").body;
   CAF_CHECK(listed.find("previous") != std::string::npos);
-  CAF_CHECK(listed.find("VERSION") == std::string::npos);
+  CAF_CHECK(listed.find(R"x("VERSION":"(hidden)")x") != std::string::npos);
+  CAF_CHECK(listed.find(R"("VERSION":"v)") == std::string::npos);
 }
 
 CAF_TEST(a gauge and an orphan and a hang each get an instance regenerated) {

@@ -48,7 +48,7 @@ proto::TaskSpec counter(const std::string& done) {
     "    sleep 3\n"
     "    echo $n > \"$COPPICE_ATTEMPT_FOLDER/new\"\n"
     "    mv \"$COPPICE_ATTEMPT_FOLDER/new\" \"$COPPICE_ATTEMPT_FOLDER/state\"\n"
-    "    echo checkpoint state >&$COPPICE_PROGRESS_FD\n"
+    "    echo checkpoint ../state >&$COPPICE_PROGRESS_FD\n"
     "  fi\n"
     "done\n"
     "echo result $n >&$COPPICE_PROGRESS_FD\n"

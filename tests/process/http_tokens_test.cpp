@@ -108,6 +108,22 @@ CAF_TEST(tokens say who may ask what and outlive the node) {
   CAF_CHECK(becomes(401, viewer, "GET"));
   CAF_CHECK_EQUAL(ask(worker, "GET").status, 200);
   CAF_CHECK_EQUAL(token({"revoke", "viewer"}).code, 4);
+
+  CAF_MESSAGE("a restore revives no token, not even the last one");
+  auto backup = (folder.path() / "backup").string();
+  CAF_CHECK_EQUAL(run_coppice({"backup", backup, "-c", node.address()}).code,
+                  0);
+  CAF_CHECK_EQUAL(token({"revoke", "operator"}).code, 0);
+  node.kill_both();
+  std::filesystem::remove_all(node.data());
+  CAF_REQUIRE_EQUAL(run_coppice({"restore", backup, "--config",
+                                 (folder.path() / "n1.conf").string()})
+                      .code,
+                    0);
+  node.start();
+  await_ready();
+  CAF_CHECK_EQUAL(ask(worker, "GET").status, 401);
+  CAF_CHECK_EQUAL((http_socket{port}.ask("GET", "/v1/tasks").status), 200);
   CAF_CHECK_EQUAL(node.stop(), 0);
 }
 

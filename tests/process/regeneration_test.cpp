@@ -41,7 +41,7 @@ constexpr auto counting
     "  if [ -e \"$COPPICE_ATTEMPT_FOLDER/checkpoint-wanted\" ]; then\n"
     "    echo $n > \"$COPPICE_ATTEMPT_FOLDER/new\"\n"
     "    mv \"$COPPICE_ATTEMPT_FOLDER/new\" \"$COPPICE_ATTEMPT_FOLDER/state\"\n"
-    "    echo checkpoint state >&$COPPICE_PROGRESS_FD\n"
+    "    echo checkpoint ../state >&$COPPICE_PROGRESS_FD\n"
     "  fi\n"
     "done\n"
     "echo result $n >&$COPPICE_PROGRESS_FD\n";

@@ -4,7 +4,7 @@
 """Checks that proto/ still has every field and enum value of released.txt, and that the file lacks none.
 
 Stored data, older nodes and users' programs rely on their numbers, types and names. `--add` adds the new ones to the
-file. Remove or change a line only if it was never released.
+file. Remove or change a line only if it was never released. A field that only nodes use may become `reserved`.
 """
 
 import pathlib
@@ -31,6 +31,9 @@ def lines_of(messages, enums, scope):
             field = read_field(element)
             kind = "repeated " * field.repeated + field.type.removeprefix(".coppice.proto.")
             yield f"{inner}{field.name} = {element.record.numbers[3]}, {kind}, {field.json_name}"
+        for span in message.children(9):
+            for number in range(span.record.numbers[1], span.record.numbers[2]):
+                yield f"{inner}reserved = {number}"
         yield from lines_of(message.children(3), message.children(4), inner)
 
 
@@ -42,9 +45,16 @@ def read_schema(root):
     return {line for file in files for line in lines_of(file.children(4), file.children(5), "")}
 
 
+def as_reserved(line):
+    """Returns the line that stands for the same field once its number is reserved."""
+    name, _, rest = line.partition(" = ")
+    return f"{name.rpartition('.')[0]}.reserved = {rest.partition(',')[0]}"
+
+
 def main():
     released = set(RELEASED.read_text().splitlines())
     present = read_schema(ROOT)
+    released -= {line for line in released - present if as_reserved(line) in present}
     by_name = {line.split()[0]: line for line in present}
     for line in sorted(released - present):
         print(f"proto/ changes what is released\n  was: {line}\n  is:  {by_name.get(line.split()[0], 'gone')}")

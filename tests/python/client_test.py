@@ -11,12 +11,13 @@ import random
 import re
 import shutil
 import sys
+import warnings
 
 import coppice
-from clocked_cluster import eventually
-from coppice._options import FIELDS, CommandOptions
+from harness.clocked_cluster import eventually
+from coppice._options import FIELDS, CommandOptions, command_spec
 from real_cluster import ROOT, ClusterTest, cli, make_certificate
-from seeds import first_seed
+from harness.seeds import first_seed
 
 FLOW = """flow = "py/greet"
 result = "{{say.result}}"
@@ -93,6 +94,34 @@ class ClientTest(ClusterTest):
         self.assertEqual(os.listdir("elsewhere"), [])
         self.assertRaises(FileNotFoundError, task.get, "other")
 
+    def test_get_keeps_local_edits(self):
+        def run():
+            return self.client.run(["sh", "-c", "mkdir kept; echo $COPPICE_TASK_ID >kept/a"], output="kept")
+
+        run().get()
+        task = run()
+        task.get()
+        self.assertEqual(os.listdir("kept"), ["a"])
+        for _ in range(2):
+            with open("kept/a", "w") as file:
+                file.write("mine")
+            with self.assertLogs("coppice") as logged:
+                task.get()
+            self.assertIn("your version is now 'kept/a.local'", logged.output[0])
+        self.assertEqual(sorted(os.listdir("kept")), ["a", "a.local"])
+        with open("kept/a") as theirs, open("kept/a.local") as ours:
+            self.assertEqual((theirs.read(), ours.read()), (task.id + "\n", "mine"))
+
+    def test_an_option_warns_only_without_those_that_it_needs(self):
+        for missing, options in {"input": {"exclude_from": "a"}, "input or setup_input": {"gitignore": True},
+                                 "ram": {"ram_max": "1G"}, "resume": {"resume_every": 0, "resume": []}}.items():
+            self.assertWarnsRegex(UserWarning, f"no effect without {missing}$", command_spec, ["true"], options)
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            for options in ({"resume": ".", "exclude": "*.tmp"}, {"gitignore": True, "readonly_input": "a"},
+                            {"gitignore": False}, {"image": "a.sif", "image_login": "A"}):
+                command_spec(["true"], options)
+
     def test_mistakes_name_their_cause(self):
         with open("huge", "wb") as file:
             file.truncate(1 << 40)
@@ -101,7 +130,7 @@ class ClientTest(ClusterTest):
                                "attempts: must be": {"attempts": 0}, "env: None": {"env": {"A": None}},
                                "priority": {"priority": 10}, "body has more": {"stdin": bytes(9 << 20)}}.items():
             self.assertRaisesRegex(Exception, cause, self.client.run, ["true"], **options)
-        self.assertWarnsRegex(UserWarning, "no effect", self.client.run, ["true"], exclude="*.log")
+        self.assertWarnsRegex(UserWarning, "no effect", self.client.run, ["true"], resume_every=60)
         self.assertRaisesRegex(TypeError, "list of words", self.client.run, "ls -l")
         self.assertRaisesRegex(TypeError, "'ram' does not apply", self.client.call, "noop", ram="1G")
         self.assertRaisesRegex(coppice.Refused, "token", coppice.Client(token="wrong").run, ["true"])

@@ -16,7 +16,7 @@ import subprocess
 import sys
 import unittest
 
-sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / x) for x in ("sdk/python", "tests/process/trials")]
+sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / x) for x in ("sdk/python", "tests/process")]
 
 NOT_APPLICABLE = {
     "it reads private fields of ProcessPoolExecutor": """

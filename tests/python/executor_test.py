@@ -14,7 +14,7 @@ import unittest.mock
 import coppice
 import joblib
 import numpy
-from clocked_cluster import PATIENCE, eventually
+from harness.clocked_cluster import PATIENCE, eventually
 from coppice._calls import series
 from real_cluster import ClusterTest, cli
 

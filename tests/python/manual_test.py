@@ -6,7 +6,7 @@ import re
 import subprocess
 import sys
 
-from clocked_cluster import PATIENCE
+from harness.clocked_cluster import PATIENCE
 from real_cluster import ROOT, ClusterTest
 
 

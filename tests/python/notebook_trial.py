@@ -9,7 +9,7 @@ import os
 import pathlib
 import sys
 
-sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / x) for x in ("sdk/python", "tests/process/trials")]
+sys.path[1:1] = [str(pathlib.Path(__file__).resolve().parents[2] / x) for x in ("sdk/python", "tests/process")]
 
 CELLS = [f"""
 import sys, time; sys.path.insert(0, {sys.path[1]!r})
@@ -32,7 +32,7 @@ assert list(pool.map(slow, range(8))) == list(range(8))"""]
 def main():
     import coppice
     import jupyter_client.manager
-    from clocked_cluster import eventually
+    from harness.clocked_cluster import eventually
     from real_cluster import Cluster
 
     def kill_leader_and_worker():

@@ -17,7 +17,7 @@ import warnings
 
 import coppice
 import joblib
-from clocked_cluster import PATIENCE, eventually
+from harness.clocked_cluster import PATIENCE, eventually
 from coppice._calls.pool import Pool
 from real_cluster import ClusterTest, cli
 

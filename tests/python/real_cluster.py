@@ -18,7 +18,7 @@ import threading
 import unittest
 
 import coppice
-from clocked_cluster import PATIENCE, Node, eventually, free_ports
+from harness.clocked_cluster import PATIENCE, Node, eventually, free_ports
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 BINARY = os.environ["COPPICE_BINARY"]

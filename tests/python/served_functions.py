@@ -60,7 +60,7 @@ def wait(file):
 @worker.task("resume", backoff="10ms")
 def resume(file):
     """Logs the items of a tracked loop, and fails once at the second."""
-    for x in coppice.track("abc"):
+    for x in coppice.track("abc", resume=True):
         append_line(file, x)
         assert pathlib.Path(file).read_text() != "a\nb\n"
 

@@ -8,7 +8,7 @@ import signal
 import subprocess
 import sys
 
-from clocked_cluster import PATIENCE, eventually
+from harness.clocked_cluster import PATIENCE, eventually
 from real_cluster import ClusterTest
 
 SCRIPT = pathlib.Path(__file__).with_name("served_functions.py")

@@ -17,10 +17,11 @@ MODULES = ROOT / "build/browser/node_modules"
 HALF = "inline double half_{0}(int x) {{ return 1.0 * (x / 2); }}\n".format  # bugprone-integer-division
 # Lines that pad a C++ file and have no findings.
 FILLER = "".join(f"int filler_{i}();\n" for i in range(20))
+UNQUOTED = "#!/bin/sh\nls $1\n"
 BASE_FILES = {
     ".gitignore": "/build/\n",
     "CMakePresets.json": '{"version": 6, "configurePresets": [{"name": "dev", "generator": "Ninja"}]}',
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
         project(x CXX)
         set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
         file(GLOB sources a/*.cpp b/*.cpp tests/*.cpp)
@@ -53,7 +54,6 @@ class LintTest(unittest.TestCase):
         self.git("init")
         self.commit("2001-01-01")
         self.git("tag", "base")
-        self.passed = "base"
 
     def write(self, files):
         for name, text in files.items():
@@ -69,9 +69,13 @@ class LintTest(unittest.TestCase):
         self.git("add", "--all")
         self.git("commit", "--allow-empty", "--message", day, GIT_COMMITTER_DATE=day + "T00:00:00Z")
 
+    def push(self):
+        """Makes the repository look like a fresh clone of its present commit."""
+        self.git("update-ref", "refs/remotes/origin/HEAD", "HEAD")
+
     def expect(self, *places, options=()):
         """Checks that the findings are in exactly these files, and returns the output."""
-        command = [sys.executable, ROOT / "scripts/linting/main.py", self.passed, "--base=base", *options]
+        command = [sys.executable, ROOT / "scripts/linting/main.py", "--base=base", *options]
         done = subprocess.run(command, cwd=self.root, env={**os.environ, "XDG_CACHE_HOME": str(self.folder)},
                               capture_output=True, text=True)
         printed = done.stdout + done.stderr
@@ -101,18 +105,34 @@ class LintTest(unittest.TestCase):
                               "tests/x_test.cpp")
         self.assertIn("b/edited.cpp:21:", printed)
 
-    def test_files_that_have_passed_are_checked_only_on_request(self):
-        self.write({"a/early.cpp": HALF("early"), "early": "#!/bin/sh\nls $1\n"})
+    def test_files_of_the_upstream_branch_are_checked_only_on_request(self):
+        self.write({"a/early.cpp": HALF("early"), "early": UNQUOTED})
         self.commit("2002-01-01")
-        self.passed = "HEAD"
+        self.push()
         self.write({"a/late.cpp": HALF("late")})
         self.expect("a/late.cpp")
         self.expect("a/early.cpp", "a/late.cpp", "early", options=["--full"])
 
+    def test_git_tells_which_commits_are_checked(self):
+        self.write({"early": UNQUOTED})
+        self.commit("2002-01-01")
+        self.write({"late": UNQUOTED})
+        self.commit("2003-01-01")
+        for _ in range(99):
+            self.git("commit", "--allow-empty", "--message", "Nothing")
+        self.expect("late")  # There is no upstream branch.
+        self.git("update-ref", "refs/remotes/origin/HEAD", "base")
+        self.expect("early", "late")
+        self.expect("early", "late", options=["--recent"])
+        self.expect(options=["HEAD"])
+        self.push()
+        self.expect()
+        self.expect("late", options=["--recent"])
+
     def test_types_are_still_checked_after_a_file_has_passed(self):
         self.write({"one.py": "def f() -> None:\n    pass\n", "caller.py": "import one\none.f()\n"})
         self.commit("2002-01-01")
-        self.passed = "HEAD"
+        self.push()
         (self.root / "one.py").write_text("def f(x) -> None:\n    pass\n")
         self.expect("one.py", "caller.py")
 
@@ -132,7 +152,7 @@ class LintTest(unittest.TestCase):
     def test_other_languages_are_checked(self):
         self.write({
             "old.py": "print(1)\n",
-            "quotes": "#!/bin/sh\nls $1\n",
+            "quotes": UNQUOTED,
             "untyped": "#!/usr/bin/env python3\ndef f(x):\n    return x\n",
             "untyped.js": "export const f = (x) => x;\n",
             "typed.js": "/** @param {number} x */\nexport const f = (x) => x;\n",

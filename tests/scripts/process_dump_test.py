@@ -13,7 +13,7 @@ TESTS = pathlib.Path(__file__).resolve().parents[1]
 # A script that starts one waiting child and one killed child, and then executes its argument.
 TRIAL = """
 import os, subprocess, sys
-from clocked_cluster import eventually
+from harness.clocked_cluster import eventually
 waiting = subprocess.Popen(["cat"], stdin=subprocess.PIPE)
 killed = subprocess.Popen(["cat"], stdin=subprocess.PIPE)
 killed.kill()
@@ -23,7 +23,7 @@ exec(sys.argv[1])
 
 
 def errors_of_trial(statement):
-    return subprocess.run([sys.executable, "-c", TRIAL, statement], cwd=TESTS / "process/trials",
+    return subprocess.run([sys.executable, "-c", TRIAL, statement], cwd=TESTS / "process",
                           capture_output=True, text=True, timeout=60).stderr
 
 

@@ -18,10 +18,10 @@ echo "$call" >>"$CALLS"
 echo "output of $call"
 ! echo "$call" | grep -qE -e "$FAIL"
 """
-STUBS = ["scripts/install-dependencies", "scripts/browser-modules", "scripts/install-prometheus",
+STUBS = ["scripts/install/dependencies", "scripts/browser-modules", "scripts/install/prometheus",
          "scripts/check-format", "scripts/check-layers", "scripts/lint", "scripts/testing/build",
          "scripts/testing/all_ran.py", "tests/proto/check_released.py", "suite"]
-PASSED = "100% tests passed, 0 tests failed out of {}".format
+PASSED = "100% tests passed out of {}".format
 HALF_PASSED = "50% tests passed, 1 tests failed out of 2"
 
 
@@ -68,7 +68,7 @@ class Stages(unittest.TestCase):
     def test_ci_adds_checks_and_sanitizers(self):
         self.assertEqual(self.run_script("nothing", ".ci/run"), (0, [PASSED(2), PASSED(1)]))
         self.assertEqual(self.calls("suite ci", "lint", "check"),
-                         ["check-format ", "check-layers ", "check_released.py ", "lint ", "suite ci unit.a"])
+                         ["check-format ", "check-layers ", "check_released.py ", "lint --recent", "suite ci unit.a"])
 
     def test_all_failures_are_repeated_and_named_before_the_counts(self):
         self.assertEqual(self.run_script("^check-format|process.b|^lint|^all_ran", ".ci/run"), (1, [

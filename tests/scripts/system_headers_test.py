@@ -11,7 +11,7 @@ import unittest
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = f"""
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small CXX)
 include({ROOT}/cmake/SystemHeaders.cmake)
 add_library(headers OBJECT empty.cpp)
@@ -58,7 +58,7 @@ class SystemHeaders(unittest.TestCase):
         self.assertEqual(self.run_here("build/program").returncode, 2)
 
     def test_clang(self):
-        self.check_upgrade("clang++")
+        self.check_upgrade("clang++-22")
 
     def test_gcc(self):
         self.check_upgrade("g++")

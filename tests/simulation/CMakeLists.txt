@@ -11,6 +11,9 @@ target_compile_options(simulated_os PRIVATE -O2)
 file(GLOB sources CONFIGURE_DEPENDS *.cpp)
 add_executable(simulation ${sources})
 target_link_libraries(simulation PRIVATE simulated_os coppice::actors spdlog::spdlog)
+# memory.cpp replaces memory_meter::measure.
+target_link_options(simulation PRIVATE
+  LINKER:--wrap=_ZN7coppice12memory_meter7measureERKSt6vectorINS0_7commandESaIS2_EE)
 coppice_link_product_first(simulation)
 coppice_use_headers(simulation)
 coppice_add_test(cluster.simulation FILES ${sources} COMMAND simulation)

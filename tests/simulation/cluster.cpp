@@ -18,8 +18,6 @@ namespace coppice::sim {
 
 namespace {
 
-using settings = std::map<std::string, std::string>;
-
 /// Timeouts are short, so that faults of a few seconds outlast them.
 settings draw_settings() {
   auto one_of
@@ -72,16 +70,20 @@ node_config config_of(size_t index, settings all,
 
 } // namespace
 
-cluster::cluster(std::filesystem::path folder) : folder_(std::move(folder)) {
-  auto common = draw_settings();
+cluster::cluster(std::filesystem::path folder, settings fixed)
+  : folder_(std::move(folder)) {
+  auto common = std::move(fixed);
+  common.merge(draw_settings());
   shards = static_cast<uint32_t>(std::stoul(common.at("cluster.shards")));
   for (auto& [key, value] : common)
     record(whole_cluster, fmt::format("{} = {}", key, value));
-  for (size_t i = 0; i < manager_count + 2; ++i)
+  for (size_t i = 0; i < manager_count + (current_seed() % 5 == 0 ? 2 : 3); ++i)
     machines.emplace_back(net, book, config_of(i, common, folder_)).start();
   for (auto& x : machines)
-    if (x.config().node.roles.worker)
+    if (x.config().node.roles.worker) {
+      workers.push_back(&x);
       book.worker_folders.push_back(x.config().data.dir);
+    }
   proto::Request nodes;
   nodes.mutable_nodes();
   auto is_up = [](auto& x) {
@@ -132,6 +134,12 @@ proto::Reply cluster::insist(const proto::Request& x) {
   }
 }
 
+void cluster::release(const machine& worker) {
+  proto::Request request;
+  request.mutable_release()->set_node(worker.name());
+  insist(request);
+}
+
 std::vector<proto::Task> cluster::tasks_of(const user_record& user) {
   std::vector<proto::Task> out;
   proto::Request request;
@@ -157,19 +165,26 @@ std::vector<proto::Task> cluster::tasks_of(const user_record& user) {
   return out;
 }
 
+std::string cluster::upload(const test::file_texts& xs) {
+  auto dir = folder_ / fmt::format("input-{}", draw());
+  std::vector<file_source> sources;
+  for (auto& [name, text] : xs) {
+    std::filesystem::create_directories((dir / name).parent_path());
+    write_dated(dir / name, text);
+    sources.push_back({dir / name, name});
+  }
+  auto scan = scan_files(sources, {}).value();
+  for (;; sleep_for(300ms))
+    if (auto stored = store_files(files(), scan.files))
+      return stored.value().tree.id();
+}
+
 proto::FileInput cluster::upload(const std::string& name,
                                  const std::string& text) {
-  auto dir = folder_ / fmt::format("input-{}", draw());
-  std::filesystem::create_directory(dir);
-  write_dated(dir / name, text);
-  auto scan = scan_files({{dir / name, name}}, {}).value();
-  for (;; sleep_for(300ms))
-    if (auto stored = store_files(files(), scan.files)) {
-      proto::FileInput out;
-      out.set_path(name);
-      out.set_tree(stored.value().tree.id());
-      return out;
-    }
+  proto::FileInput out;
+  out.set_path(name);
+  out.set_tree(upload({{name, text}}));
+  return out;
 }
 
 bool is_transient(const proto::Error& x) {

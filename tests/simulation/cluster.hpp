@@ -14,14 +14,18 @@
 
 namespace coppice::sim {
 
-/// Three managers, two workers, and a client. The seed chooses their
+/// Options of nodes, by their keys.
+using settings = std::map<std::string, std::string>;
+
+/// Three managers, two or three workers, and a client. The seed chooses their
 /// timeouts, and one to eight shards.
 class cluster {
 public:
   static constexpr size_t manager_count = 3;
 
   /// Starts all nodes below *folder*, and waits until they have registered.
-  explicit cluster(std::filesystem::path folder);
+  /// @param fixed Options that the seed must not choose.
+  cluster(std::filesystem::path folder, settings fixed);
 
   /// Sends a request through a CLUSTER_LINK, and waits for the reply.
   proto::Reply ask(const proto::Request& x);
@@ -31,6 +35,9 @@ public:
 
   /// Returns a task with its attempts, followed by all its pieces and jobs.
   std::vector<proto::Task> tasks_of(const user_record& user);
+
+  /// Uploads files, and returns their tree.
+  std::string upload(const test::file_texts& xs);
 
   /// Uploads a file, and returns it as an input.
   proto::FileInput upload(const std::string& name, const std::string& text);
@@ -48,8 +55,15 @@ public:
   }
 
   machine& any_worker() {
-    return machines[manager_count + below(machines.size() - manager_count)];
+    return *workers[below(workers.size())];
   }
+
+  uint32_t worker_count() const {
+    return static_cast<uint32_t>(workers.size());
+  }
+
+  /// Ends the drain and the quarantine of a worker.
+  void release(const machine& worker);
 
   uint32_t shards = 1;
   network net;
@@ -57,6 +71,7 @@ public:
 
   /// The managers come first.
   std::deque<machine> machines;
+  std::vector<machine*> workers;
 
 private:
   api_actor connect();

@@ -5,6 +5,7 @@
 
 #include "runtime/spec/field_paths.hpp"
 #include "runtime/spec/option_tables.hpp"
+#include "tests/simulation/drills.hpp"
 #include "tests/simulation/faults.hpp"
 #include "tests/simulation/trace.hpp"
 
@@ -41,29 +42,44 @@ const std::set<proto::Reason> reasons_of_tasks
      proto::TOO_LATE,           proto::DEPENDENCIES};
 
 /// Without these, some rules would hold trivially.
-constexpr const char* rare_cases[] = {"adoption",
-                                      "change refused for a backlog",
-                                      "confirmed limit",
-                                      "failure not retried by default",
-                                      "gang with an input",
-                                      "incomplete node list",
-                                      "loss retried by default",
-                                      "manager lost after the check",
-                                      "outdated result",
-                                      "overlap across shards",
-                                      "regenerated node",
-                                      "replaced run",
-                                      "replicas compared",
-                                      "rerun piece",
-                                      "resumed from a checkpoint",
-                                      "resumed from restart files",
-                                      "resumed gang",
-                                      "run for a due time",
-                                      "run for an event from a pause",
-                                      "skipped run",
-                                      "takeover",
-                                      "waited for a retry",
-                                      "work that fails everywhere"};
+constexpr const char* rare_cases[]
+  = {"accepted outputs of a stopped writer",
+     "adoption",
+     "change refused for a backlog",
+     "confirmed limit",
+     "failure not retried by default",
+     "files of a replaced attempt",
+     "gang with an input",
+     "incomplete node list",
+     "log without its worker",
+     "loss retried by default",
+     "manager lost after the check",
+     "outdated result",
+     "outputs of all ranks",
+     "overlap across shards",
+     "pipeline retried with its latest version",
+     "rank dies with its peer",
+     "regenerated node",
+     "replaced run",
+     "replicas compared",
+     "rerun piece",
+     "resumed from a checkpoint",
+     "resumed from restart files",
+     "resumed gang",
+     "resumed with shards",
+     "rows from several attempts",
+     "run for a due time",
+     "run for an event from a pause",
+     "skipped piece with a name",
+     "skipped run",
+     "stored undeclared outputs",
+     "takeover",
+     "waited for a retry",
+     "work kept at NODE_DRAINED",
+     "work kept at NODE_STOPPED",
+     "work kept at TASK_REGENERATED",
+     "work moved at NODE_DRAINED",
+     "work that fails everywhere"};
 
 } // namespace
 
@@ -76,6 +92,8 @@ void cover_options(const proto::TaskSpec& x) {
 std::vector<std::string>
 find_coverage_gaps(const std::map<std::string, size_t>& covered) {
   auto wanted = fault_names();
+  for (auto& name : drill_names())
+    wanted.push_back(name);
   for (auto& row : option_fields())
     wanted.push_back(fmt::format("option: {}", row.path));
   for (auto i = 0; i < proto::Reason_ARRAYSIZE; ++i)

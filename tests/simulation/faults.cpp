@@ -66,6 +66,13 @@ void lose_disk(const strike& x) {
   restart_later(x);
 }
 
+void break_node(const strike& x) {
+  x.all.book.broken_nodes.insert(x.victim.name());
+  sleep_for(x.length);
+  x.all.book.broken_nodes.erase(x.victim.name());
+  x.all.release(x.victim);
+}
+
 // -- the network --------------------------------------------------------------
 
 void isolate(const strike& x) {
@@ -78,11 +85,10 @@ void isolate(const strike& x) {
 
 /// Their tasks then have nowhere else to go, and wait for offers.
 void isolate_workers(const strike& x) {
-  for (auto& worker : x.all.machines)
-    if (worker.config().node.roles.worker) {
-      worker.is_disturbed = true;
-      isolate({x.all, worker, x.length});
-    }
+  for (auto* worker : x.all.workers) {
+    worker->is_disturbed = true;
+    isolate({x.all, *worker, x.length});
+  }
 }
 
 void cut_one_way(const strike& x) {
@@ -116,8 +122,7 @@ void drain(const strike& x) {
     percent(50) ? 0 : to_ms(between(1ms, x.length)));
   x.all.insist(request);
   sleep_for(x.length);
-  request.mutable_release()->set_node(x.victim.name());
-  x.all.insist(request);
+  x.all.release(x.victim);
 }
 
 void regenerate(const strike& x) {
@@ -246,6 +251,7 @@ constexpr fault faults[] = {
   {"worker crashes twice", victims::workers, crash_twice},
   {"worker shuts down", victims::workers, shut_down},
   {"worker loses power", victims::workers, power_off},
+  {"worker is broken", victims::workers, break_node},
   {"worker freezes", victims::workers, freeze},
   {"worker's disk stalls", victims::workers, stall_disk},
   {"worker is isolated", victims::workers, isolate},

@@ -7,6 +7,7 @@
 #include "runtime/invariant.hpp"
 #include "runtime/os/frame.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/spec/gang_spec.hpp"
 #include "tests/simulation/rules.hpp"
 #include "tests/simulation/trace.hpp"
 
@@ -88,6 +89,8 @@ void launcher::handle(const proto::LaunchRequest& x) {
   if (auto* target = find_running(x.pause().id()))
     target->paused_until = now() + 1ms * x.pause().ms();
   if (auto* target = find_running(x.signal().id())) {
+    if (x.signal().signal() == finish_signal)
+      return target->code->on_finish_signal();
     target->record.mutable_started()->set_warned_after_ms(
       x.signal().warned_after_ms());
     target->code->note("gets its warning");
@@ -118,6 +121,8 @@ void launcher::start(const proto::StartCommand& x) {
   started.set_id(x.id());
   started.set_pid(INT32_MAX); // No real process has it.
   started.set_at_ms(wall_clock_ms());
+  if (added->code->plan().has(program_plan::leaks))
+    started.set_guard(proto::NOTES);
   started.set_can_pause(true);
   started.set_can_attach(true);
   emit(&event::mutable_started, started);
@@ -196,13 +201,20 @@ void launcher::end(command& x, int code) {
   auto& how = *x.record.mutable_exited();
   how.set_id(x.record.id());
   how.set_code(code);
-  how.set_result(std::to_string(entry.number));
+  // A step of a pipeline would count as changed if its result were.
+  if (!x.code->user().pipeline)
+    how.set_result(std::to_string(entry.number));
   how.set_is_unstopped(x.record.stop() == proto::REASON_UNSPECIFIED);
   how.set_was_killed(now() >= x.killed_at);
   how.set_exceeded_ram(code == 128 + SIGKILL && !how.was_killed());
   how.set_is_all_gone(true);
+  how.set_has_stopped_writers(entry.has_stopped_writer && how.is_unstopped());
+  entry.was_killed = how.was_killed();
   entry.ended_at = now();
+  entry.has_ended_in_stall = now() < node_->disk_stalled_until;
   entry.has_succeeded = code == 0 && how.is_unstopped();
+  entry.has_left_peers
+    = !entry.has_succeeded && code != program_plan::continue_code;
   x.code->note("exits with " + std::to_string(code));
   if (x.is_watched)
     emit(&event::mutable_exited, how);

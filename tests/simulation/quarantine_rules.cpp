@@ -13,30 +13,40 @@ namespace coppice::sim {
 
 namespace {
 
-/// One of the two workers gets more than `quarantine.failures` of them.
-constexpr uint32_t failing_commands = 12;
+/// More than `quarantine.failures`.
+constexpr uint32_t failures_per_worker = 6;
 
-proto::Request draw_failing_work(uint32_t user) {
+/// Returns submits, each of which is sent once the earlier work has ended.
+std::vector<proto::Request> draw_failing_work(uint32_t user, uint32_t workers) {
+  using enum program_plan::trait;
+  auto failing_commands = failures_per_worker * workers;
+  // All take equally long, because one that lasts much longer seems to work.
+  program_plan plan{user, 5 + below(percent(25) ? 70 : 10), always_fails};
   proto::TaskSpec spec;
   spec.set_kind("exec");
   spec.set_product("typo");
   auto count = failing_commands;
-  if (auto form = current_seed() / 4 % 3; form == 0) {
+  if (auto form = current_seed() / 4 % 4; form == 0) {
     spec.mutable_split()->set_count(failing_commands);
     spec.mutable_split()->set_keep_going(true);
     count = 1;
-  } else if (form == 1) {
-    spec.mutable_exec()->set_nodes(2);
-    count /= 2;
+  } else if (form > 1) {
+    spec.mutable_exec()->set_nodes(workers);
+    count = failures_per_worker;
+    // Somebody debugs a job script, which runs only on rank 0.
+    if (form == 3) {
+      spec.mutable_exec()->set_ends_with_first_rank(true);
+      plan = {user, 1, always_fails | others_linger};
+      plan.traits |= percent(50) ? uint32_t{ignores_stop} : 0;
+    }
   }
-  // All take equally long, because one that lasts much longer seems to work.
-  program_plan{user, 5 + below(percent(25) ? 70 : 10),
-               program_plan::always_fails}
-    .write_to(*spec.mutable_exec());
-  proto::Request out;
+  plan.write_to(*spec.mutable_exec());
+  std::vector<proto::Request> out;
   for (uint32_t i = 0; i < count; ++i) {
     spec.set_idempotency_key(std::to_string(i));
-    out.mutable_submit()->add_specs(spec.SerializeAsString());
+    if (i == 0 || plan.has(others_linger))
+      out.emplace_back();
+    out.back().mutable_submit()->add_specs(spec.SerializeAsString());
   }
   return out;
 }
@@ -48,14 +58,9 @@ bool has_quarantined_node(cluster& target) {
   return std::ranges::any_of(reply.nodes().nodes(), &proto::Node::quarantined);
 }
 
-} // namespace
-
-void check_typo_quarantines_nobody(cluster& target, user_record& user) {
-  // The failures of other users may have hit one node by chance.
-  if (has_quarantined_node(target))
-    return;
-  user.limits.add(never);
-  auto submitted = target.insist(draw_failing_work(user.number));
+void run_failing_work(cluster& target, const user_record& user,
+                      const proto::Request& work) {
+  auto submitted = target.insist(work);
   proto::Request request;
   for (auto& x : submitted.submit().items())
     request.mutable_get()->add_ids(x.id());
@@ -69,7 +74,19 @@ void check_typo_quarantines_nobody(cluster& target, user_record& user) {
     require(!has_quarantined_node(target), 17, user.number,
             "work that fails everywhere has quarantined a node");
   }
-  if (user.executions.size() >= failing_commands)
+}
+
+} // namespace
+
+void check_typo_quarantines_nobody(cluster& target, user_record& user) {
+  // The failures of other users may have hit one node by chance.
+  if (has_quarantined_node(target))
+    return;
+  user.limits.add(never);
+  for (auto& work : draw_failing_work(user.number, target.worker_count()))
+    run_failing_work(target, user, work);
+  if (user.executions.size()
+      >= size_t{failures_per_worker} * target.worker_count())
     cover("case: work that fails everywhere");
 }
 

@@ -69,7 +69,77 @@ void check_retried(const user_record& user, const proto::Task& task) {
           16, user.number, task.id() + " has not used its attempts");
 }
 
+/// Returns whether processes have run in an attempt, and none was at fault.
+bool is_blameless(const user_record& user, const proto::Task& task,
+                  const proto::Attempt& attempt) {
+  auto has_run = false;
+  for (auto& x : user.executions)
+    if (x.task == task.id() && x.attempt == attempt.number()) {
+      if (x.has_own_failure || x.has_stopped_writer)
+        return false;
+      has_run = true;
+    }
+  return has_run;
+}
+
+/// Returns whether an attempt has saved progress that no fault can have lost.
+bool has_safe_progress(const ledger& book, const user_record& user,
+                       const proto::Task& task, const proto::Attempt& attempt) {
+  return std::ranges::any_of(user.executions, [&](auto& x) {
+    return x.task == task.id() && x.attempt == attempt.number() && x.rank == 0
+           && x.started_at >= book.calm_since && !x.was_killed
+           && !x.has_own_failure && x.saveable_step > x.first_step;
+  });
+}
+
+bool must_use_no_try(const ledger& book, const user_record& user,
+                     const proto::Task& task, const proto::Attempt& x) {
+  switch (x.reason()) {
+    case proto::NODE_DRAINED:
+    case proto::NODE_STOPPED:
+    case proto::TASK_REGENERATED:
+    case proto::PREEMPTED:
+    case proto::OPTIONS_CHANGED:
+    case proto::REFUSED_BY_NODE:
+    case proto::RANK_STOPPED:
+      return true;
+    case proto::NEVER_STARTED:
+      // A rank has reported that it is ready before its node fell silent.
+      return !task.has_gang();
+    case proto::CONTINUED:
+    case proto::ATTEMPT_TIMEOUT:
+      return has_safe_progress(book, user, task, x);
+    default:
+      return false;
+  }
+}
+
 } // namespace
+
+void check_tries(const ledger& book, const user_record& user,
+                 const proto::Task& task) {
+  if (task.kind() != "exec" || task.has_pieces())
+    return;
+  auto max_tries = task.attempt();
+  auto is_last_free = false;
+  for (auto& x : task.attempts()) {
+    require(x.reason() != proto::ATTEMPT_FAILED || !is_blameless(user, task, x),
+            24, user.number,
+            fmt::format("attempt {} of {} has failed with {}, although no "
+                        "process has failed by itself",
+                        x.number(), task.id(), x.error().code()));
+    is_last_free = must_use_no_try(book, user, task, x)
+                   && task.spec().retry().retry_on() != proto::RETRY_NEVER;
+    max_tries -= is_last_free ? 1 : 0;
+  }
+  require(!is_last_free
+            || (task.reason() != proto::FINAL_ERROR
+                && task.reason() != proto::ATTEMPTS_EXHAUSTED),
+          24, user.number, task.id() + " has failed needlessly");
+  require(task.tries() <= max_tries, 24, user.number,
+          fmt::format("{} has used {} tries instead of at most {}", task.id(),
+                      task.tries(), max_tries));
+}
 
 void check_retries(const user_record& user, const proto::Task& task) {
   if (task.kind() != "exec" || task.has_pieces() || task.attempts().empty())

@@ -12,4 +12,8 @@ namespace coppice::sim {
 /// @pre The user has not retried it.
 void check_retries(const user_record& user, const proto::Task& task);
 
+/// Checks that an ended task has neither failed nor used a try without a cause.
+void check_tries(const ledger& book, const user_record& user,
+                 const proto::Task& task);
+
 } // namespace coppice::sim

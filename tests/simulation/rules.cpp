@@ -5,6 +5,7 @@
 
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/worker/command_end.hpp"
 #include "tests/simulation/gang_rules.hpp"
 #include "tests/simulation/program.hpp"
 #include "tests/simulation/trace.hpp"
@@ -35,7 +36,10 @@ proto::Attempt attempt_of(const proto::Task& task, const execution& x) {
 
 void check_success_counts(const user_record& user, const proto::Task& task,
                           const execution& x) {
-  if (!x.has_succeeded || user.has_intervened
+  auto has_stopped_writer = std::ranges::any_of(user.executions, [&](auto& y) {
+    return y.task == x.task && y.attempt == x.attempt && y.has_stopped_writer;
+  });
+  if (!x.has_succeeded || has_stopped_writer || user.has_intervened
       || !have_all_ranks_succeeded(user, task, x))
     return;
   auto why = attempt_of(task, x).reason();
@@ -45,6 +49,14 @@ void check_success_counts(const user_record& user, const proto::Task& task,
   if (why == proto::STALLED
       && program_plan::of(task.spec().exec().argv())
            .has(program_plan::reports_no_progress))
+    return;
+  // With restart files, any exit after the warning is a stop at the limit.
+  if (why == proto::ATTEMPT_TIMEOUT && x.warned_at != never
+      && task.spec().exec().files().resume_size() > 0)
+    return;
+  // It has run past its limit, and its node could neither stop nor watch it.
+  if (why == proto::ATTEMPT_TIMEOUT && x.has_ended_in_stall
+      && x.ended_at - x.started_at > x.limits.min)
     return;
   // The deadline of a drain or a shutdown also ends the upload of outputs.
   if (task.spec().exec().has_files()
@@ -75,6 +87,16 @@ void check_result(const user_record& user, const proto::Task& task) {
   auto& x = user.executions.at(std::stoul(task.result()));
   require(x.task == task.id() && x.has_succeeded, 1, user.number,
           "the result of " + task.id() + " is not from a success");
+  require(!x.has_lost_changes, 18, user.number,
+          task.id()
+            + " has succeeded without the changes of an earlier attempt");
+  if (x.rows_bytes > 0 && x.first_step > 0)
+    cover("case: rows from several attempts");
+  if (x.has_stopped_writer) {
+    require(accepts_stopped_writers(task.spec().exec()), 18, user.number,
+            task.id() + " has succeeded, although its writer was stopped");
+    cover("case: accepted outputs of a stopped writer");
+  }
   check_version(user, x, task.attempt());
   if (task.has_gang())
     check_gang_result(user, task, x);

@@ -4,10 +4,15 @@
 #include "tests/simulation/scenario.hpp"
 
 #include "files/task_outputs.hpp"
+#include "runtime/files/manifest.hpp"
 #include "runtime/invariant.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "tests/simulation/drills.hpp"
 #include "tests/simulation/faults.hpp"
+#include "tests/simulation/gang_rules.hpp"
 #include "tests/simulation/overlap_rules.hpp"
+#include "tests/simulation/pipeline_user.hpp"
+#include "tests/simulation/progress_rules.hpp"
 #include "tests/simulation/quarantine_rules.hpp"
 #include "tests/simulation/replica_rules.hpp"
 #include "tests/simulation/retry_rules.hpp"
@@ -25,6 +30,9 @@ namespace {
 constexpr uint32_t user_count = 14;
 
 constexpr auto fault_time = 15s;
+
+/// How long the last faults may still disturb a stop.
+constexpr auto settling_time = 5s;
 
 /// How long tasks may take once all faults have ended.
 constexpr auto recovery_time = 3min;
@@ -82,19 +90,71 @@ std::vector<proto::Task> await_user(cluster& target, const user_record& user,
 /// The size of the output shows which process has written it.
 void check_outputs(cluster& target, const user_record& user,
                    const proto::Task& task) {
+  auto& exec = task.spec().exec();
+  auto is_declared = !exec.files().outputs().empty();
   if (task.state() != proto::SUCCEEDED || task.has_pieces()
-      || task.spec().exec().files().outputs().empty())
+      || task.kind() != "exec")
     return;
-  auto stored = read_outputs(target.files(), task.id(), "");
+  auto& x = user.executions.at(std::stoul(task.result()));
+  if (!is_declared && x.rows_bytes == 0)
+    return;
+  auto read = [&] {
+    return read_outputs(target.files(), task.id(), "",
+                        [](auto&&) { return ok(); });
+  };
+  auto stored = read();
   for (auto i = 0; !stored && i < 10; ++i) {
     sleep_for(1s);
-    stored = read_outputs(target.files(), task.id(), "");
+    stored = read();
   }
-  require(stored && stored.value().files.size() == 1
-            && stored.value().files[0].size() == std::stoul(task.result()) + 1,
-          1, user.number,
-          "the output of " + task.id() + " does not belong to its result"
-            + (stored ? "" : ": " + stored.error().message));
+  require(static_cast<bool>(stored), 1, user.number,
+          stored ? "" : stored.error().message);
+  // The task says that its files have stayed on the worker.
+  if (!is_declared && !stored.value().unstored.empty())
+    return;
+  auto has_file = [&](const std::string& path, size_t size) {
+    auto* found = find_entry(stored.value().files, path);
+    return found && found->size() == size;
+  };
+  require(has_file("out", x.number + 1), 1, user.number,
+          "the output of " + task.id() + " does not belong to its result");
+  if (task.gang().nodes() > 1) {
+    for (auto& [path, size] : outputs_of_ranks(user, task, x))
+      require(has_file(path, size), 27, user.number,
+              fmt::format("the outputs of {} do not have the last '{}'",
+                          task.id(), path));
+    return cover("case: outputs of all ranks");
+  }
+  require(is_declared ? stored.value().files.size() == 1
+                      : has_file("rows", x.rows_bytes),
+          18, user.number,
+          "the store does not have the outputs of " + task.id());
+  if (!is_declared)
+    cover("case: stored undeclared outputs");
+}
+
+void check_logs_outlast_workers(cluster& target,
+                                const std::vector<proto::Task>& tasks) {
+  for (auto* x : target.workers)
+    x->power_off();
+  for (auto& task : tasks) {
+    proto::Request request;
+    request.mutable_log()->set_id(task.id());
+    auto reply = target.insist(request);
+    require(reply.log().data().find(program::last_line) != std::string::npos,
+            21, whole_cluster,
+            "the log of " + task.id()
+              + " is lost: " + reply.ShortDebugString());
+    cover("case: log without its worker");
+  }
+}
+
+/// Returns whether the last attempt of *task* has run a command to its success.
+bool has_own_success(const user_record& user, const proto::Task& task) {
+  return task.kind() == "exec" && task.state() == proto::SUCCEEDED
+         && !task.has_pieces() && !task.has_gang()
+         && user.executions.at(std::stoul(task.result())).attempt
+              == task.attempt();
 }
 
 void check_trigger_runs(cluster& target, user_record& user, duration deadline) {
@@ -154,7 +214,7 @@ void run_scenario(const std::filesystem::path& folder) {
     sleep_for(2 * recovery_time);
     fail(1, whole_cluster, "the cluster does not answer");
   });
-  cluster target{folder};
+  cluster target{folder, settings_for_drill()};
   task_generator generator{target};
   // A task depends only on those of earlier users, so the first failure is the
   // cause.
@@ -171,17 +231,31 @@ void run_scenario(const std::filesystem::path& folder) {
       sleep_for(between(2s, 4s)); // By then, all clocks show the first day.
       act_as_trigger_user(target, user);
     });
+  if (current_seed() % 2 == 0) {
+    ++last_user;
+    start_pipeline_user(target, target.book.users[last_user] = {last_user},
+                        fault_time);
+  }
   spawn(this_process(), [&] { watch_node_list(target); });
+  spawn(this_process(), [&] { send_late_files(target); });
   inject_faults(target, fault_time);
+  if (current_seed() % 3 != 0)
+    target.book.calm_since = now() + settling_time;
   auto deadline = now() + recovery_time;
   auto* lost = current_seed() % 3 == 0
                  ? &lose_manager_when_well(target, deadline)
                  : nullptr;
+  std::vector<proto::Task> successes;
   for (auto& [number, user] : target.book.users) {
     auto tasks = await_user(target, user, deadline);
     check_tasks(target.book, user, tasks);
-    for (auto& task : tasks)
+    for (auto& task : tasks) {
       check_outputs(target, user, task);
+      check_planned_stops(target.book, user, task);
+      check_tries(target.book, user, task);
+      if (has_own_success(user, task))
+        successes.push_back(task);
+    }
   }
   check_task_list(target);
   check_nobody_is_blamed(target);
@@ -194,6 +268,18 @@ void run_scenario(const std::filesystem::path& folder) {
   await_all_well(target, now() + 20s);
   if (auto i = last_user + 1; current_seed() % 4 == 1)
     check_typo_quarantines_nobody(target, target.book.users[i] = {i});
+  // The number of a user decides where its commands write their checkpoints.
+  if (auto i = last_user + 1 + current_seed() / 4 % 2; current_seed() % 4 == 2)
+    check_saving_commands(target, target.book.users[i] = {i});
+  for (auto* x : target.workers)
+    target.release(*x);
+  await_calm(target, now() + 30s);
+  // The number of a user also decides which rank leaks.
+  auto drilled = last_user + 3 + below(3);
+  auto& driller = target.book.users[drilled] = {drilled};
+  run_drill(target, driller);
+  check_outputs(target, driller, target.tasks_of(driller).front());
+  check_logs_outlast_workers(target, successes);
   sleep_for(1'500ms); // The tables are flushed after a second.
   for (auto& x : target.machines)
     x.kill();

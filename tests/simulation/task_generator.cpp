@@ -73,6 +73,7 @@ void add_input(draft& x) {
 void add_output(draft& x) {
   x.files().add_outputs("out");
   x.files().add_excludes("*.tmp");
+  x.plan.traits |= percent(40) ? uint32_t{program_plan::leaves_writer} : 0;
 }
 
 void add_placement(draft& x) {
@@ -97,6 +98,11 @@ void add_size(draft& x) {
 }
 
 void add_memory(draft& x) {
+  if (percent(30)) {
+    x.plan.traits |= program_plan::leaks;
+    x.exec().mutable_resources()->set_ram_bytes(program_plan::leaky_ram);
+    return;
+  }
   x.plan.traits |= percent(50) ? uint32_t{program_plan::needs_more_ram} : 0;
   if (percent(50)) {
     x.exec().mutable_resources()->set_ram_bytes(32 << 20);
@@ -112,9 +118,9 @@ void add_priority(draft& x) {
   x.exec().set_preemptible(percent(60));
   x.spec.set_priority(x.exec().preemptible() ? -1 : 5);
   // Preemption needs a full worker, and spares attempts for their first 5 s.
-  if (percent(60) && !x.exec().has_resources()) {
+  if (percent(90) && !x.exec().has_resources()) {
     x.spec.set_weight(3);
-    x.plan.steps = x.exec().preemptible() ? 80 : 5;
+    x.plan.steps = x.exec().preemptible() ? 120 : 5;
   }
 }
 
@@ -143,6 +149,7 @@ void add_surroundings(draft& x) {
   if (x.is_job)
     return;
   (*x.exec().mutable_private_env())["KEY"] = "private";
+  x.exec().set_separate_streams(true);
   x.spec.set_notify(true);
   *x.spec.mutable_keep() = to_proto(30 * 24h);
 }
@@ -179,11 +186,21 @@ void add_gang(draft& x) {
   if (x.spec.has_split() || x.exec().preemptible()
       || x.exec().resources().ram_max_bytes() > 0)
     return;
-  // There are only two workers.
   auto is_confined = x.spec.labels_size() + x.spec.exclude_nodes_size() > 0;
   x.spec.clear_node();
-  x.exec().set_nodes(is_confined || percent(10) ? 1 : 2);
-  x.exec().set_ends_with_first_rank(percent(25));
+  x.exec().set_nodes(
+    is_confined || percent(10) ? 1 : 2 + below(x.target.worker_count() - 1));
+  x.plan.traits |= percent(60) ? uint32_t{program_plan::needs_peers} : 0;
+  x.plan.traits |= percent(15) ? uint32_t{program_plan::others_linger} : 0;
+  x.exec().set_ends_with_first_rank(percent(20));
+  if (!x.exec().ends_with_first_rank() && percent(25))
+    x.exec().set_mpi(true);
+  if (x.exec().nodes() > 1 && !x.exec().ends_with_first_rank()
+      && x.exec().folder().empty() && percent(70)) {
+    x.plan.traits |= program_plan::writes_shards;
+    if (!x.exec().files().outputs().empty())
+      x.files().add_outputs("shards");
+  }
   if (x.exec().folder().empty() && x.exec().files().inputs().empty()
       && percent(50))
     add_input(x);
@@ -250,6 +267,9 @@ proto::TaskSpec task_generator::draw_command(uint32_t user, bool is_job) {
   for (size_t i = 0; i < chances_.size(); ++i)
     if (percent(chances_[i]))
       option_groups[i](x);
+  // Checkpoints do not include a `--folder`, and ranks write shards instead.
+  if (x.exec().folder().empty() && x.exec().nodes() == 0 && percent(25))
+    x.plan.traits |= program_plan::appends_rows;
   x.plan.write_to(x.exec());
   return x.spec;
 }

@@ -8,6 +8,7 @@
 #include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/worker/command_end.hpp"
 #include "tests/simulation/coverage.hpp"
 #include "tests/simulation/retry_rules.hpp"
 #include "tests/simulation/status_rules.hpp"
@@ -38,7 +39,10 @@ public:
       sleep_for(between(0s, 1s));
       regenerate();
     }
-    for (auto n = below(3); n > 0; --n) {
+    // After most changes, the outputs of a stopped writer cannot be accepted.
+    auto is_left_alone
+      = is_command() && plan().has(program_plan::leaves_writer) && percent(60);
+    for (auto n = is_left_alone ? 0 : below(3); n > 0; --n) {
       await_moment();
       interfere();
     }
@@ -51,7 +55,10 @@ public:
     auto state = await_end();
     for (auto& x : target_.tasks_of(self_))
       check_retries(self_, x);
-    if (state != proto::SUCCEEDED && percent(40))
+    if (state == proto::FAILED && is_command()
+        && plan().has(program_plan::leaves_writer) && percent(70))
+      accept_outputs();
+    else if (state != proto::SUCCEEDED && percent(40))
       retry();
     if (await_end() == proto::SUCCEEDED && self_.spec.has_split())
       rerun_piece();
@@ -166,8 +173,24 @@ private:
     run_again(request);
   }
 
+  void accept_outputs() {
+    proto::Request request;
+    request.mutable_change()->set_id(self_.id);
+    request.mutable_change()->set_key(make_idempotency_key());
+    request.mutable_change()->set_retry(true);
+    auto& change = *request.mutable_change()->mutable_change();
+    change.add_options("env");
+    (*change.mutable_values()
+        ->mutable_exec()
+        ->mutable_env())[background_variable]
+      = "stop";
+    self_.has_intervened = true;
+    run_again(request);
+  }
+
   /// Sends a retry, and waits for the end. Another task often waits for it too.
   proto::Reply run_again(const proto::Request& retry) {
+    self_.has_retried = true;
     auto dependent = percent(60) ? submit_dependent() : "";
     auto out = send(retry);
     if (!dependent.empty()) {

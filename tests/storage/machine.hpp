@@ -4,9 +4,12 @@
 #pragma once
 
 #include "proto/command.pb.h"
+#include "runtime/key_codec.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/consensus/log_entry.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/state_machine/state_machine.hpp"
+#include "storage/tables/formats.hpp"
 #include "storage/tables/tables.hpp"
 #include "tests/storage/table_dump.hpp"
 #include "tests/support/temp_folder.hpp"
@@ -38,9 +41,10 @@ inline void demand(bool x, const std::string& what) {
 }
 
 /// Options for tables in tests: no thread, no wait for the disk, and frequent
-/// flushes.
-inline tables_options quick_tables() {
+/// flushes. New tables begin at *format*.
+inline tables_options quick_tables(uint32_t format = tables_format) {
   tables_options x;
+  x.environment.new_format = format;
   x.background = false;
   x.max_age = std::chrono::milliseconds{100};
   x.environment.flags = MDB_NOSYNC;
@@ -63,7 +67,8 @@ inline bool ended_before(const table_view& view, const task_id& id,
 }
 
 /// A state machine over tables in its own folder, with a clock that only the
-/// test advances.
+/// test advances. The tables have the newest format. A case about the rules of
+/// an earlier format, by which old log entries are replayed, asks for it.
 class machine {
 public:
   /// @param where Folder of the tables; empty: a new one.
@@ -75,7 +80,29 @@ public:
     // nop
   }
 
+  explicit machine(uint32_t format) : machine(quick_tables(format)) {
+    // nop
+  }
+
   // -- modifiers --------------------------------------------------------------
+
+  /// Replaces the tables with empty ones of *format*.
+  void start_over(uint32_t format) {
+    tables_.reset();
+    std::filesystem::remove_all(dir_);
+    options_.environment.new_format = format;
+    reopen();
+  }
+
+  /// Applies the log entry that raises the format of the tables.
+  void raise_format(uint32_t next) {
+    demand(format() < next, "the tables have an earlier format");
+    std::string data;
+    append_big_endian(data, next);
+    const committed_entry x{tables_->applied() + 1,
+                            make_log_entry(1, entry_type::format, data)};
+    edit([&](table_view& view) { state_machine::apply(view, x); });
+  }
 
   /// Closes and opens the tables. What was not flushed is lost.
   void reopen() {
@@ -239,6 +266,10 @@ public:
   auto read(F fun) const {
     return unwrap(tables_->read(
       [&](const table_view& view, uint64_t) { return fun(view); }));
+  }
+
+  uint32_t format() const {
+    return read([](const table_view& view) { return get_format(view); });
   }
 
   static task_id key(const proto::TaskRef& x) {

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "storage/old_formats.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
@@ -15,8 +16,8 @@ using namespace coppice::test;
 namespace {
 
 struct fixture {
-  explicit fixture(uint32_t format = tables_format) {
-    aut.edit([=](table_view& view) { put_format(view, format); });
+  explicit fixture(uint32_t format = tables_format) : aut(format) {
+    // nop
   }
 
   static proto::SubmitCommand::Item capped(const std::string& key = "") {

@@ -4,6 +4,7 @@
 #pragma once
 
 #include "tests/storage/machine.hpp"
+#include "tests/storage/work_laws.hpp"
 
 namespace coppice::test {
 
@@ -20,13 +21,16 @@ inline void check_run_laws(const table_view& view, size_t max_row_bytes = 128) {
     demand(job.renewed() <= row.attempt(), "a spec is renewed for a round");
     auto ends = row.gang().own_end().ByteSizeLong()
                 + row.gang().deciding_end().ByteSizeLong();
-    demand(row.ByteSizeLong() - row.warning().size() - ends <= max_row_bytes,
-           "a row is small, apart from a warning and the ends of ranks");
+    auto texts = row.warning().size() + row.piece_name().size();
+    auto notes = row.notes().ByteSizeLong() + job.digests().ByteSizeLong();
+    demand(row.ByteSizeLong() - texts - notes - ends <= max_row_bytes,
+           "a row is small, apart from texts, notes and the ends of ranks");
     auto run = row.in_run() ? get_parent(view, id, row) : std::nullopt;
     if (run && run->reason() == proto::TOO_LATE && run->attempt() == 1)
       demand(row.has_job() || row.tries() == 0, "no job of a late run has run");
     return true;
   });
+  check_work_laws(view);
 }
 
 } // namespace coppice::test

@@ -5,13 +5,13 @@
 
 #include "runtime/key_codec.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/dependency_rows.hpp"
 #include "storage/rows/failed_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/task_index.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/storage/run_laws.hpp"
 
@@ -171,7 +171,7 @@ private:
     demand(queued.empty()
              || queued.mapped()
                   == queued_task{id, row.task_class(), row.priority(),
-                                 row.attempt()},
+                                 last_number(row)},
            "a queue row is that of its task");
   }
 

@@ -4,6 +4,7 @@
 #include "tls/lobby.hpp"
 
 #include "tests/tls/tls_fixture.hpp"
+#include "tls/saved_revocations.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -35,6 +36,7 @@ struct fixture : test::tls_fixture {
       = [keep = x.on_node](tls::link y, auto&) { keep(std::move(y)); };
     x.max_unauthenticated = 4;
     x.patience = 10min;
+    x.version = "1.2.3";
     lobby.reset();
     lobby = std::move(tls::lobby::open(std::move(x)).value());
   }
@@ -96,6 +98,12 @@ CAF_TEST(each kind of credential gets to its own protocol only) {
   CAF_CHECK(admitted.size() == 2u);
 }
 
+CAF_TEST(the greeting has the version of the node) {
+  open(manager);
+  auto greeting = dial(client, tls::client_protocol);
+  CAF_CHECK(greeting && greeting.value().version() == "1.2.3");
+}
+
 CAF_TEST(mistakes are named at the end that dials) {
   auto expired = signed_by(manager, worker.holder(), -4);
   auto early = signed_by(manager, worker.holder(), 2);
@@ -118,6 +126,8 @@ CAF_TEST(a revocation ends connections and outlasts the process) {
   CAF_CHECK(keys->revoke(revoking("w", now)) && keys->revoke({}));
   CAF_CHECK(is_hung_up(dialled[0]) && !is_hung_up(dialled[1], 0));
   CAF_CHECK(fails_with(dial(worker), "worker w is revoked"));
+  CAF_CHECK(tls::save_revocations(keys->dir(), revoking("w", now), now));
+  CAF_CHECK(tls::save_revocations(keys->dir(), {}, now));
   auto again = tls::keyring::open(keys->dir(), false).value();
   CAF_CHECK(is_revoked(again->get()->trust, worker.holder()));
 }

@@ -4,9 +4,9 @@
 #include "actors/worker/attach/attach_host.hpp"
 
 #include "actors/replies.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
-#include "runtime/task/attach_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -193,8 +193,7 @@ result<> attach_host_state::open(session_request& x) {
                    ? other->second.commands
                    : std::make_shared<guarded<group_meter::commands>>();
   out.commands->with([&](auto& all) { all[x.target.pid] = out.target; });
-  if (auto launched = launch(x, out); !launched)
-    return launched;
+  COPPICE_TRY(launch(x, out));
   sessions.emplace(what.session(), std::move(out));
   if (!std::exchange(is_ticking, true))
     self->delayed_send(self, session_tick_interval, caf::tick_atom::value);
@@ -206,11 +205,9 @@ result<> attach_host_state::launch(session_request& x, attach_session& out) {
     return error{ec::system_failure,
                  "the node has reached its limit of open files"};
   if (auto& order = x.what.signal(); x.what.has_signal()) {
-    auto number = parse_signal(order.name());
-    if (!number)
-      return number.error();
-    self->send(options.launcher, make_signal_command(out.target, number.value(),
-                                                     order.to_group()));
+    auto number = COPPICE_TRY(parse_signal(order.name()));
+    self->send(options.launcher,
+               make_signal_command(out.target, number, order.to_group()));
     out.frames->close();
     return ok();
   }
@@ -225,13 +222,10 @@ result<> attach_host_state::launch(session_request& x, attach_session& out) {
              ? result<>{ok()}
              : error{ec::system_failure, no_thread_message};
   }
-  auto streams = open_side_streams(x.what.exec());
-  if (!streams)
-    return streams.error();
+  auto streams = COPPICE_TRY(open_side_streams(x.what.exec()));
   auto& start = x.target.side;
   start.set_id(out.side = next_launch_id());
-  *start.mutable_streams()
-    = out.streams.emplace(std::move(streams.value())).paths;
+  *start.mutable_streams() = out.streams.emplace(std::move(streams)).paths;
   self->send(
     options.launcher,
     launch_command{std::move(start), caf::actor_cast<launch_observer>(self)});

@@ -5,10 +5,10 @@
 
 #include "actors/messages.hpp"
 #include "actors/observed.hpp"
-#include "actors/worker/attach/session_threads.hpp"
 #include "actors/worker/launcher_link.hpp"
 #include "runtime/guarded.hpp"
 #include "runtime/service/local_services.hpp"
+#include "worker/commands/session_threads.hpp"
 
 #include <caf/typed_response_promise.hpp>
 

@@ -3,8 +3,8 @@
 
 #include "actors/worker/environments/environment_list.hpp"
 
-#include "actors/worker/environments/environment_record.hpp"
 #include "runtime/os/log.hpp"
+#include "worker/environments/environment_record.hpp"
 
 #include <caf/typed_event_based_actor.hpp>
 

@@ -3,11 +3,6 @@
 
 #include "actors/worker/environments/preparation.hpp"
 
-#include "actors/worker/environments/build_recipes.hpp"
-#include "actors/worker/environments/environment_record.hpp"
-#include "actors/worker/kinds/small_file.hpp"
-#include "actors/worker/output_watch.hpp"
-#include "actors/worker/start_command.hpp"
 #include "config/environments/setup_file.hpp"
 #include "files/attempt_files.hpp"
 #include "files/environments/registry.hpp"
@@ -16,8 +11,13 @@
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/sha256.hpp"
 #include "runtime/spec/script.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
+#include "worker/commands/output_watch.hpp"
+#include "worker/commands/start_command.hpp"
+#include "worker/environments/build_recipes.hpp"
+#include "worker/environments/environment_record.hpp"
+#include "worker/folders/small_file.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -27,6 +27,13 @@
 namespace coppice {
 
 namespace {
+
+/// Returns the text of a file from the store. A file that cannot be converted
+/// stays as it is, for its tool to read.
+std::string stored_text(const std::string& bytes) {
+  auto text = read_user_text(bytes, "");
+  return text ? text.value() : bytes;
+}
 
 /// Size limit for a dump of environment variables; more than a process can
 /// have.
@@ -56,14 +63,12 @@ bool was_task_requested_since(const file_access& how, std::string id,
 /// Creates or replaces a file below *to*, and follows no link.
 result<> put_build_file(target_folder& to, const std::filesystem::path& path,
                         std::string_view text) {
-  auto dir = to.enter(path.parent_path().native());
-  if (!dir)
-    return dir.error();
+  auto dir = COPPICE_TRY(to.enter(path.parent_path().native()));
   auto name = path.filename();
-  ::unlinkat(dir.value(), name.c_str(), 0);
-  const unique_fd fd{::openat(dir.value(), name.c_str(),
-                              O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
-  if (!fd || !to.give(dir.value(), name.c_str()))
+  ::unlinkat(dir, name.c_str(), 0);
+  const unique_fd fd{
+    ::openat(dir, name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600)};
+  if (!fd || !to.give(dir, name.c_str()))
     return to.cannot_write(path.native());
   return write_all(fd.get(), 0, text, path);
 }
@@ -85,10 +90,8 @@ public:
     if (!preparation_.what.image().empty())
       return resolve_image_digest();
     for (auto* input : files_of(preparation_.what)) {
-      auto some = cached_manifest(how_, input->tree());
-      if (!some)
-        return some.error();
-      files_.insert(files_.end(), some.value()->begin(), some.value()->end());
+      auto some = COPPICE_TRY(cached_manifest(how_, input->tree()));
+      files_.insert(files_.end(), some->begin(), some->end());
       if (main_file_.empty() && files_.size() != 1)
         return error{ec::invalid_argument,
                      "its setup or image is not one file"};
@@ -128,16 +131,14 @@ public:
   result<> build(const std::filesystem::path& dir) {
     how_.on_stage(preparation_.what.has_setup() ? "building its environment"
                                                 : "fetching its image");
-    auto recipe
-      = preparation_.what.image().empty() ? place_sources(dir) : prepare_pull();
-    if (!recipe)
-      return recipe.error();
-    auto done = chown_build_folders(dir, recipe.value());
+    auto recipe = COPPICE_TRY(
+      preparation_.what.image().empty() ? place_sources(dir) : prepare_pull());
+    auto done = chown_build_folders(dir, recipe);
     if (done)
-      done = run_recipe(dir, recipe.value());
+      done = run_recipe(dir, recipe);
     if (done)
-      done = check_packages(recipe.value(), dir / "env");
-    return done ? write_record(dir, recipe.value()) : done;
+      done = check_packages(recipe, dir / "env");
+    return done ? write_record(dir, recipe) : done;
   }
 
 private:
@@ -151,18 +152,16 @@ private:
                       const build_recipe& recipe) const {
     auto command = build_command(recipe, dir);
     command.set_log_file(preparation_.log_file);
-    if (auto okay = add_secrets(command); !okay)
-      return okay;
+    COPPICE_TRY(add_secrets(command));
     auto begin
       = output_watch{preparation_.log_file, preparation_.rights.secrets}
           .read()
           .size();
-    auto end = preparation_.runner(std::move(command), how_.is_cancelled);
-    if (!end)
-      return end.error();
-    if (!end.value().has_signal() && end.value().code() == 0)
+    auto end
+      = COPPICE_TRY(preparation_.runner(std::move(command), how_.is_cancelled));
+    if (!end.has_signal() && end.code() == 0)
       return ok();
-    auto why = describe_failure(end.value(), begin);
+    auto why = describe_failure(end, begin);
     if (auto from = source();
         !preparation_.what.image().empty() && from
         && is_pull_interrupted(from.value().name, from.value().login,
@@ -219,29 +218,25 @@ private:
   }
 
   result<image_source> source() const {
-    auto name = parse_image_name(preparation_.what.image());
-    auto secret = name ? login() : name.error();
-    if (!secret)
-      return secret.error();
+    auto name = COPPICE_TRY(parse_image_name(preparation_.what.image()));
+    auto secret = COPPICE_TRY(login());
     if (!preparation_.what.digest().empty())
-      name.value().version = preparation_.what.digest();
-    return image_source{name.value(), secret.value()};
+      name.version = preparation_.what.digest();
+    return image_source{name, secret};
   }
 
   result<std::string> query_registry_digest() const {
-    auto from = source();
-    return from ? find_digest(from.value().name, from.value().login)
-                : from.error();
+    auto from = COPPICE_TRY(source());
+    return find_digest(from.name, from.login);
   }
 
   /// Checks the image name with the registry before the pull, because
   /// Apptainer's errors do not distinguish an unreachable registry from a wrong
   /// name.
   result<build_recipe> prepare_pull() const {
-    auto from = source();
-    auto okay = from ? check_before_pull(from.value().name, from.value().login)
-                     : from.error();
-    return okay ? recipe_for(preparation_.what, "", "") : okay.error();
+    auto from = COPPICE_TRY(source());
+    COPPICE_TRY(check_before_pull(from.name, from.login));
+    return recipe_for(preparation_.what, "", "");
   }
 
   result<> resolve_image_digest() {
@@ -273,14 +268,12 @@ private:
     // No other user may access the files while the node writes them.
     ::chmod((dir / "build").c_str(), 0700);
     auto done = to ? place_files(how_, files_, to.value()) : to.error();
-    auto bytes = !done ? done.error()
-                 : preparation_.what.has_setup()
-                   ? read_file(dir / "build/files" / main_file_)
-                   : std::string{};
-    if (!bytes)
-      return bytes.error();
-    auto text = with_line_feeds(decode_lines(bytes.value()));
-    if (text != bytes.value())
+    auto bytes = COPPICE_TRY(!done ? done.error()
+                             : preparation_.what.has_setup()
+                               ? read_file(dir / "build/files" / main_file_)
+                               : std::string{});
+    auto text = with_line_feeds(convert_old_line_ends(stored_text(bytes)));
+    if (text != bytes)
       done = put_build_file(to.value(), main_file_, text);
     if (done && tool_for(preparation_.what) == "uv")
       done = check_pyproject_file(dir / "build/files", text);
@@ -297,42 +290,39 @@ private:
       return error{
         ec::invalid_argument,
         "uv.lock needs the pyproject.toml beside it as a 'setup_input'"};
-    auto project = read_file(folder / path);
-    return project ? check_uv_project(lock, project.value()) : project.error();
+    auto project = COPPICE_TRY(read_file(folder / path));
+    return check_uv_project(lock, stored_text(project));
   }
 
   result<> chown_build_folders(const std::filesystem::path& dir,
                                const build_recipe& recipe) const {
-    auto top = target_folder::open(dir, owner());
+    auto top = COPPICE_TRY(target_folder::open(dir, owner()));
     for (auto& [name, text] : recipe.files)
-      if (auto put = top ? put_build_file(top.value(), "build/" + name, text)
-                         : top.error();
-          !put)
-        return put;
+      COPPICE_TRY(put_build_file(top, "build/" + name, text));
     for (auto* path : {"env", "build/files", "build/tmp", "build", ""}) {
-      auto own = top ? top.value().enter(path) : top.error();
-      if (!own)
-        return own.error();
-      if (!top.value().give(own.value(), "."))
-        return top.value().cannot_write(path);
+      auto own = COPPICE_TRY(top.enter(path));
+      if (!top.give(own, "."))
+        return top.cannot_write(path);
     }
-    if (owner() && ::fchmod(top.value().top(), 0700) != 0)
-      return top.value().cannot_write("");
+    if (owner() && ::fchmod(top.top(), 0700) != 0)
+      return top.cannot_write("");
     return ok();
   }
 
   result<> add_secrets(proto::StartCommand& to) const {
-    auto secret = login();
-    if (!secret)
-      return secret.error();
-    if (auto colon = secret.value().find(':'); colon != std::string::npos) {
-      add_variable(to, "APPTAINER_DOCKER_USERNAME",
-                   secret.value().substr(0, colon));
-      add_variable(to, "APPTAINER_DOCKER_PASSWORD",
-                   secret.value().substr(colon + 1));
+    auto secret = COPPICE_TRY(login());
+    if (auto colon = secret.find(':'); colon != std::string::npos) {
+      add_variable(to, "APPTAINER_DOCKER_USERNAME", secret.substr(0, colon));
+      add_variable(to, "APPTAINER_DOCKER_PASSWORD", secret.substr(colon + 1));
     }
+    // Without these, a build would get its packages from the public indexes.
+    auto rights = preparation_.rights;
+    rights.passed_variables.insert(rights.passed_variables.end(),
+                                   {"PIP_*", "UV_*INDEX", "UV_*INDEX_URL",
+                                    "UV_FIND_LINKS", "UV_CONFIG_FILE",
+                                    "CONDARC", "CONDA_CHANNEL*"});
     return add_rights(
-      preparation_.rights,
+      rights,
       preparation_.what.has_setup() ? preparation_.secrets : secret_list{}, to);
   }
 
@@ -375,10 +365,8 @@ void preparation::serve(const attempt_key& key, const file_access& how) {
     x.set_attempt(key.attempt);
     x.set_image(image);
     x.set_digest(digest);
-    auto reply = send_one_request(how, std::move(request));
-    if (!reply)
-      return reply.error();
-    return reply.value().store_files().digest();
+    auto reply = COPPICE_TRY(send_one_request(how, std::move(request)));
+    return reply.store_files().digest();
   };
 }
 
@@ -386,8 +374,7 @@ result<std::filesystem::path> preparation::run(const file_access& how) {
   auto quiet = how;
   quiet.on_progress = [](uint64_t, uint64_t) {};
   environment_maker maker{*this, quiet};
-  if (auto read = maker.read_sources(); !read)
-    return read.error();
+  COPPICE_TRY(maker.read_sources());
   auto full = order;
   full.hash = maker.hash();
   full.build = std::bind_front(&environment_maker::build, &maker);

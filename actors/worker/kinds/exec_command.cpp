@@ -3,23 +3,31 @@
 
 #include "actors/worker/kinds/exec_command.hpp"
 
-#include "actors/worker/environments/entering.hpp"
-#include "actors/worker/kinds/checkpoint_file.hpp"
-#include "actors/worker/kinds/small_file.hpp"
-#include "actors/worker/stable_path.hpp"
-#include "actors/worker/start_command.hpp"
-#include "actors/worker/stray_processes.hpp"
-#include "actors/worker/temporary_folder.hpp"
 #include "files/attempt_files.hpp"
+#include "runtime/files/file_paths.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/gpu_devices.hpp"
+#include "runtime/spec/gang_spec.hpp"
+#include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/script.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
+#include "runtime/worker/command_end.hpp"
+#include "worker/commands/start_command.hpp"
+#include "worker/commands/stray_processes.hpp"
+#include "worker/commands/stream_index.hpp"
+#include "worker/environments/entering.hpp"
+#include "worker/folders/checkpoint_file.hpp"
+#include "worker/folders/small_file.hpp"
+#include "worker/folders/stable_path.hpp"
+#include "worker/folders/temporary_folder.hpp"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -34,10 +42,6 @@ namespace coppice {
 
 namespace {
 
-/// Name of the file with the task's script. It is hidden, because the command
-/// may work in the same folder.
-constexpr auto script_file = ".script";
-
 /// Name of the file with the hosts of a gang.
 constexpr auto hosts_file = ".coppice-hosts";
 
@@ -50,7 +54,7 @@ constexpr uint64_t writing_ms = 30'000;
 
 /// Returns whether a command wants its background jobs to finish.
 result<bool> awaits_background(const proto::ExecPayload& x) {
-  auto found = x.env().find("COPPICE_BACKGROUND");
+  auto found = x.env().find(background_variable);
   if (found == x.env().end() || found->second == "stop")
     return false;
   if (found->second == "wait")
@@ -89,33 +93,96 @@ bool wants_temporary_folder(const proto::ExecPayload& x) {
          && !x.env().contains("TMPDIR") && !x.private_env().contains("TMPDIR");
 }
 
+bool has_work_entry(const run_start& x) {
+  auto& exec = x.spec->exec();
+  // Up to 0.13, a command without files began in the folder of the attempt.
+  auto is_flat = x.is_adopted && x.note && !x.note->record().has_began_with()
+                 && !has_files(exec);
+  return exec.folder().empty() && !is_flat;
+}
+
+/// Writes a checkpoint that has travelled as bytes, also where the command had
+/// it in its working folder.
+result<> write_small_checkpoint(const run_start& x, const system_user* user) {
+  auto done = write_small_file(x.folder / checkpoint_entry, *x.checkpoint);
+  if (!done || x.checkpoints.empty() || !has_work_entry(x))
+    return done;
+  auto& named = x.checkpoints[0].info().named();
+  if (!is_inner_path(named.path())
+      || named.path().find('/') != std::string::npos)
+    return done;
+  auto path = working_folder_of(x) / named.path();
+  done = write_small_file(path, *x.checkpoint);
+  const unique_fd file{::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)};
+  if (done
+      && (!restore_attributes(file.get(), named)
+          || (user
+              && ::fchown(file.get(), user->ids.uid(), user->ids.gid()) != 0)))
+    return file_refusal(path, "cannot be restored", errno);
+  return done;
+}
+
+/// Replaces a shadowed host with the address from which it reaches a peer.
+auto hosts_of_gang(const proto::RankInfo& rank, const rank_address& own) {
+  auto out = rank.addresses().hosts();
+  auto peer = std::ranges::find_if(out, [&](auto& x) { return x != own.host; });
+  if (own.is_shadowed && peer != out.end())
+    for (auto& there : addresses_of(*peer))
+      if (auto here = source_for(there); here && here->is_shareable())
+        std::ranges::replace(out, own.host, here->host());
+  return out;
+}
+
 /// Adds the variables by which a rank finds the others, and which its spec may
 /// override.
-void add_gang_addresses(const proto::GangAddresses& x, const rank_address& own,
-                        proto::StartCommand& out) {
-  if (x.hosts().empty())
+void add_network_variables(const run_start& x, const rank_address& own,
+                           proto::StartCommand& out) {
+  auto hosts = hosts_of_gang(*x.rank, own);
+  auto rank = static_cast<int>(x.rank->number());
+  if (rank < 0 || rank >= hosts.size())
     return;
-  add_variable(out, "MASTER_ADDR", x.hosts(0));
-  add_variable(out, "MASTER_PORT", std::to_string(x.port()));
-  // Gloo would use the address of the host name, which is often loopback.
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): a node sets no variables.
-  if (!own.interface.empty() && !std::getenv("GLOO_SOCKET_IFNAME"))
-    add_variable(out, "GLOO_SOCKET_IFNAME", own.interface);
+  std::string defaults;
+  auto add = [&, &exec = x.spec->exec()](std::string name, std::string value) {
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): a node sets no variables.
+    if (auto* y = std::getenv(name.c_str()); y && !name.starts_with("MASTER_"))
+      value = y;
+    if (!exec.env().contains(name) && !exec.private_env().contains(name))
+      defaults += name + '=' + value + ' ';
+    if (!value.empty())
+      add_variable(out, std::move(name), std::move(value));
+  };
+  add("MASTER_ADDR", hosts[0]);
+  add("MASTER_PORT", std::to_string(x.rank->addresses().port()));
+  // Gloo would use the address of the host name, which is often loopback, and
+  // NCCL the first interface. Without "=", NCCL takes a name for a prefix.
+  auto device
+    = own.is_shadowed ? interface_of(addresses_of(hosts[rank])) : own.interface;
+  auto* home = std::getenv("HOME"); // NOLINT(concurrency-mt-unsafe)
+  auto nccl_decides
+    = device.empty() || has_infiniband()
+      || file_contains("/etc/nccl.conf", "IFNAME")
+      || (home && file_contains(std::string{home} + "/.nccl.conf", "IFNAME"));
+  add("GLOO_SOCKET_IFNAME", device);
+  add("NCCL_SOCKET_IFNAME", nccl_decides ? "" : '=' + device);
+  // torchrun's c10d rendezvous would announce the host name. It starts its
+  // server only if that name resolves to the endpoint.
+  add("PET_LOCAL_ADDR", hosts[rank]);
+  add("PET_RDZV_CONF", rank == 0 && own.has_stray_name ? "is_host=1" : "");
+  add_variable(out, node_defaults_variable, defaults);
+  add_variable(out, host_names_variable,
+               join(x.rank->addresses().host_names(), ","));
 }
 
 void add_rank_variables(const run_start& start, proto::StartCommand& out) {
-  auto& gang = start.rank->gang();
-  add_variable(
-    out, "COPPICE_TASK_ID",
-    to_string(task_id{gang.product(), gang.binding(), gang.sequence()}));
+  add_variable(out, "COPPICE_TASK_ID", to_string(whole_task_of(start)));
   add_variable(out, "COPPICE_RANK", std::to_string(start.rank->number()));
   add_variable(out, "COPPICE_NODES", std::to_string(start.rank->nodes()));
   add_variable(out, "COPPICE_HOSTFILE", (start.folder / hosts_file).string());
 }
 
-result<> write_hosts_file(const run_start& x) {
+result<> write_hosts_file(const run_start& x, const rank_address& own) {
   std::string lines;
-  for (auto& host : x.rank->addresses().hosts())
+  for (auto& host : hosts_of_gang(*x.rank, own))
     lines += host + '\n';
   return write_small_file(x.folder / hosts_file, lines);
 }
@@ -127,6 +194,12 @@ proto::StartCommand command_for(const run_start& start,
   proto::StartCommand x;
   x.set_steps_back(true);
   x.set_wants_group(true);
+  if (runs_mpi(exec))
+    for (auto& word : std::initializer_list<std::string>{
+           settings.program, "slurm", "mpi",
+           std::to_string(std::max(exec.resources().cpus(), 1u)),
+           std::to_string(stop_signal_number(exec.stop_signal()))})
+      x.add_argv(word);
   if (!exec.script().empty()) {
     for (auto& word : interpreter_of(exec.script()))
       x.add_argv(word);
@@ -135,6 +208,8 @@ proto::StartCommand command_for(const run_start& start,
   for (auto& argument : exec.argv())
     x.add_argv(argument);
   add_resources(exec.resources(), x);
+  if (runs_mpi(exec))
+    add_variable(x, "OMP_NUM_THREADS", "1");
   if (!settings.reporter.empty()
       && (!exec.has_runs_in() || exec.runs_in().has_setup())) {
     add_variable(x, "PATH",
@@ -147,13 +222,14 @@ proto::StartCommand command_for(const run_start& start,
     add_variable(x, "COPPICE_TMPDIR", path);
   }
   if (start.rank)
-    add_gang_addresses(start.rank->addresses(), settings.address, x);
+    add_network_variables(start, settings.address, x);
   for (auto& [key, value] : exec.env())
     add_variable(x, key, value);
   for (auto& [key, value] : exec.private_env())
     add_variable(x, key, value);
   // These come after the variables of the spec, because a later entry wins.
-  add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
+  if (gets_variable(*start.spec, "COPPICE_TASK_ID"))
+    add_variable(x, "COPPICE_TASK_ID", to_string(start.key.task));
   if (start.rank)
     add_rank_variables(start, x);
   add_variable(x, "COPPICE_ATTEMPT", std::to_string(start.key.attempt));
@@ -162,18 +238,20 @@ proto::StartCommand command_for(const run_start& start,
                    && !resumes(exec)
                  ? (start.folder / "checkpoint").string()
                  : "");
-  if (resumes(exec))
-    add_variable(x, resumes_variable, "1");
   add_variable(x, attempt_folder_variable, start.folder.string());
   add_variable(x, "COPPICE_ADDRESS", settings.client_address);
   if (!settings.all_addresses.empty())
     add_variable(x, "COPPICE_TASK_MANAGERS", settings.all_addresses);
   if (start.devices)
     set_visible_gpus(*start.devices, settings.has_amd_gpus, x);
-  x.set_working_folder(resumes(exec) ? real_path_of(start.folder) / work_entry
-                                     : working_folder_of(start));
+  if (has_work_entry(start))
+    x.set_working_folder(real_path_of(start.folder) + '/' + work_entry);
+  else
+    x.set_working_folder(working_folder_of(start));
   x.set_standard_input(exec.stdin());
   x.set_log_file(start.log_file.string());
+  if (exec.separate_streams())
+    x.set_index_file(stream_index_of(start.log_file).string());
   auto& limits = *x.mutable_limits();
   limits.set_address_space_bytes(exec.limits().memory_bytes());
 
@@ -183,6 +261,7 @@ proto::StartCommand command_for(const run_start& start,
   x.mutable_leftovers()->set_linger_ms(linger_ms);
   x.mutable_leftovers()->set_writing_ms(writing_ms);
   *x.mutable_leftovers()->mutable_outputs() = exec.files().outputs();
+  *x.mutable_leftovers()->mutable_excludes() = exec.files().excludes();
   x.mutable_leftovers()->set_grace_ms(
     static_cast<uint64_t>(settings.term_grace.count()));
   return x;
@@ -208,6 +287,8 @@ result<>
 apply_attempt_context(const run_start& x, const command_settings& settings,
                       const command_identity& who, proto::StartCommand& out) {
   add_token(who.token, settings, out);
+  if (who.saves_folder)
+    add_variable(out, saved_folder_variable, out.working_folder());
   auto done = add_rights(who.rights, x.spec->exec().secrets(), out);
   if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
     enter_setup(x.environment, out);
@@ -224,9 +305,16 @@ apply_attempt_context(const run_start& x, const command_settings& settings,
 
 } // namespace
 
+task_id whole_task_of(const run_start& x) {
+  if (!x.rank)
+    return x.key.task;
+  auto& gang = x.rank->gang();
+  return {gang.product(), gang.binding(), gang.sequence()};
+}
+
 std::filesystem::path working_folder_of(const run_start& x) {
   auto& own = x.spec->exec().folder();
-  if (has_files(x.spec->exec()))
+  if (has_work_entry(x))
     return x.folder / work_entry;
   return own.empty() ? x.folder : std::filesystem::path{own};
 }
@@ -234,18 +322,19 @@ std::filesystem::path working_folder_of(const run_start& x) {
 result<proto::StartCommand> prepare_command(const run_start& x,
                                             const command_settings& settings,
                                             const command_identity& who) {
-  auto awaits = awaits_background(x.spec->exec());
-  if (!awaits)
-    return awaits.error();
-  auto done
-    = make_folders(has_files(x.spec->exec()) ? working_folder_of(x) : x.folder);
+  auto awaits = COPPICE_TRY(awaits_background(x.spec->exec()));
+  result<> done = ok();
+  if (!has_work_entry(x))
+    done = make_folders(x.folder);
+  else if (::mkdir((x.folder.native() + '/' + work_entry).c_str(), 0777) != 0)
+    done = make_folders(working_folder_of(x));
   if (auto& script = x.spec->exec().script(); done && !script.empty())
     done = write_small_file(x.folder / script_file, with_line_feeds(script));
   if (done && x.rank)
-    done = write_hosts_file(x);
-  if (done && x.checkpoint)
-    done = write_small_file(x.folder / "checkpoint", *x.checkpoint);
+    done = write_hosts_file(x, settings.address);
   auto& user = who.rights.user;
+  if (done && x.checkpoint)
+    done = write_small_checkpoint(x, user ? &*user : nullptr);
   if (done && user)
     done = chown_attempt_folder(x.folder, user->ids);
   auto out = command_for(
@@ -256,7 +345,7 @@ result<proto::StartCommand> prepare_command(const run_start& x,
     done = apply_attempt_context(x, settings, who, out);
   if (!done)
     return done.error();
-  out.mutable_leftovers()->set_are_awaited(awaits.value());
+  out.mutable_leftovers()->set_are_awaited(awaits);
   return out;
 }
 
@@ -282,10 +371,10 @@ prepare_side_command(const run_start& x, const command_settings& settings,
   out.clear_limits();
   out.clear_standard_input();
   out.clear_log_file();
+  out.clear_index_file();
   out.clear_leftovers();
   out.set_stop_signal(SIGHUP);
-  if (auto done = apply_attempt_context(x, settings, who, out); !done)
-    return done.error();
+  COPPICE_TRY(apply_attempt_context(x, settings, who, out));
   return out;
 }
 

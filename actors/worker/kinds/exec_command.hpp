@@ -25,6 +25,12 @@ struct rank_address {
   std::string interface {};
 
   bool is_loopback = true;
+
+  /// On this machine, *host* resolves to no address that others can use.
+  bool is_shadowed = false;
+
+  /// The machine's host name does not resolve to *host* here.
+  bool has_stray_name = false;
 };
 
 /// Settings that all commands of a node share.
@@ -57,7 +63,13 @@ struct command_identity {
 
   /// The task token (see `CheckTokenRequest`); empty if the command has none.
   const std::string& token;
+
+  /// See `FolderRecord`.
+  bool saves_folder = false;
 };
+
+/// Returns the task of an attempt; for a rank, its gang.
+task_id whole_task_of(const run_start& x);
 
 /// Returns the working directory of the command.
 std::filesystem::path working_folder_of(const run_start& x);

@@ -3,17 +3,18 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 
-#include "actors/worker/kinds/oom_kills.hpp"
-#include "actors/worker/kinds/rank_files.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/progress/progress_digest.hpp"
 #include "runtime/spec/task_files.hpp"
-#include "runtime/task/attach_rules.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/worker/command_end.hpp"
+#include "worker/commands/oom_kills.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
+
+#include <unistd.h>
 
 #include <algorithm>
 #include <csignal>
@@ -64,12 +65,16 @@ public:
     caf::anon_send(host_, std::move(x));
   }
 
-  void launch(const proto::GangAddresses& addresses) override {
-    caf::anon_send(host_, gang_ready{id_, addresses});
+  void order_rank(const proto::RankOrder& order) override {
+    caf::anon_send(host_, rank_order{id_, order});
   }
 
   void renumber(uint32_t attempt) override {
     caf::anon_send(host_, renumber_command{id_, attempt});
+  }
+
+  void exclude(const proto::TaskFiles& files) override {
+    caf::anon_send(host_, exclude_files{id_, files});
   }
 
   uint64_t launch_id() const override {
@@ -134,17 +139,21 @@ void exec_host_state::on_start(start_exec& what) {
     if (!x.start.is_adopted || !x.start.note)
       return;
     x.oom_kills = x.start.note->oom_kills();
+    x.placed_bytes = x.start.note->placed_bytes();
+    options.active->set_placed_bytes(x.start.folder, x.placed_bytes);
     if (auto& exec = x.start.spec->exec(); resumes(exec))
       x.resume = std::make_shared<resume_files>(
         context_of(x), exec.files(), x.steps.record().initial_digest());
+    // A command that began under 0.13 or earlier has no such file.
+    std::ignore = publish_snapshot_rules(x);
     self->send(options.launcher,
                adopt_command{id, caf::actor_cast<launch_observer>(self)});
   });
 }
 
 void exec_host_state::on_event(exec_attempt& x, proto::LaunchEvent& event) {
-  if (auto& secrets = options.commands.rights.secrets)
-    mask_secrets_in_event(*secrets, event);
+  if (x.masks)
+    mask_secrets_in_event(*x.masks, event);
   if (event.has_started())
     started(x, event.started());
   else if (event.has_not_started())
@@ -166,11 +175,23 @@ void exec_host_state::on_stop(const stop_command& what) {
   });
 }
 
+void exec_host_state::on_warning(exec_attempt& x, const signal_command& what) {
+  if (what.signal.warned_after_ms() > 0) {
+    x.steps.on_warning();
+    lift_snapshot_budget(x);
+  }
+  self->send(options.launcher, what);
+}
+
 void exec_host_state::on_checkpoint_read(exec_attempt& x,
                                          checkpoint_read& read) {
   auto& content = read.content;
   x.large_checkpoint = std::move(content.large);
+  x.large_kind = content.kind;
+  x.output_at_checkpoint = content.output_bytes;
   x.checkpoint_info = std::move(read.info);
+  if (!content.named.path().empty())
+    x.checkpoint_info.mutable_named()->Swap(&content.named);
   x.steps.on_checkpoint_read(step, std::move(content.bytes), content.problems,
                              !x.large_checkpoint.empty());
 }
@@ -219,8 +240,6 @@ exec_attempt* exec_host_state::find(uint64_t id) {
 void exec_host_state::started(exec_attempt& x,
                               const proto::CommandStarted& how) {
   x.process = how;
-  if (x.start.is_adopted)
-    options.active->set_start(x.start.folder, how.at_ms() * 1'000'000);
   begin_usage(x);
   x.steps.on_started(step, how.at_ms(), how.warned_after_ms());
   if (how.peak_bytes() > 0)
@@ -247,6 +266,10 @@ void exec_host_state::apply_command_update(exec_attempt& x,
   if (x.resume)
     return x.steps.on_checkpoint_refused(step, resumes_instead);
   x.named.named_ms = news.named_ms();
+  x.named.output_ms = news.output_ms();
+  x.named.output_bytes = news.has_output_bytes()
+                           ? std::optional{news.output_bytes()}
+                           : std::nullopt;
   auto& paths = x.named.paths;
   auto at = paths.begin();
   for (auto& path : news.checkpoints())
@@ -264,9 +287,13 @@ void exec_host_state::exited(exec_attempt& x, const proto::CommandExited& how) {
     self->send(options.sessions, target_ended{x.start.launch_id});
   if ((how.has_signal() || how.code() != 0) && has_full_disk(x))
     x.steps.on_disk_full();
-  if (auto& rank = x.start.rank; rank && rank->nodes() > 1)
-    x.written = list_written_files(context_of(x), x.start.spec->exec().files(),
-                                   rank->number());
+  // Most commands write nothing, and so need no scan.
+  if (!how.has_signal() && how.code() == 0 && !x.steps.is_stopped()
+      && !x.steps.stores_parts() && x.steps.job() == command_job::none
+      && x.named.paths.empty() && x.steps.record().saves_folder()
+      && !has_files(x.start.spec->exec())
+      && ::rmdir((x.start.folder.native() + '/' + work_entry).c_str()) == 0)
+    x.steps.on_folder_empty();
   auto was_killed = how.signal() == SIGKILL || how.code() == 128 + SIGKILL;
   x.steps.on_exit(step, how,
                   was_killed && count_oom_kills_within(0s) > x.oom_kills);
@@ -302,19 +329,21 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
   auto* st = &self->state;
   return {
     [st](start_exec& x) { st->on_start(x); },
-    [st](gang_ready& x) {
+    [st](rank_order& x) {
       st->handle(x.id, [&](auto& y) {
+        if (x.order.has_round())
+          return y.steps.on_round_order(st->step, x.order.round());
         if (!y.steps.on_gang_ready(st->step))
           return;
         auto rank = std::make_shared<proto::RankInfo>(*y.start.rank);
-        rank->mutable_addresses()->Swap(&x.addresses);
+        rank->mutable_addresses()->Swap(x.order.mutable_launch());
         y.start.rank = std::move(rank);
       });
     },
     [st](const stop_command& x) { st->on_stop(x); },
     [st](const signal_command& x) {
       if (auto* y = st->find(x.signal.id()); y && y->process.can_attach())
-        st->self->send(st->options.launcher, x);
+        st->on_warning(*y, x);
     },
     [st](const want_checkpoint& x) {
       st->handle(x.id, [&](auto& y) {
@@ -354,14 +383,20 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
       });
     },
     [st](const files_polled& x) {
-      st->handle(x.id,
-                 [&](auto& y) { y.steps.on_files_polled(st->step, x.busy); });
+      st->handle(x.id, [&](auto& y) {
+        y.last_poll = x.state;
+        y.steps.on_files_polled(st->step, x.busy);
+      });
     },
     [st](const renumber_command& x) {
       st->handle(x.id, [&](auto& y) {
         *y.number = x.attempt;
         y.steps.on_renumbered(st->step);
       });
+    },
+    [st](exclude_files& x) {
+      st->handle(x.id,
+                 [&](auto& y) { st->on_excludes(y, std::move(x.files)); });
     },
     [st](const memory_read& x) { st->on_memory_read(x); },
     [st](const space_read& x) { st->on_space_read(x.disk, x.reading); },

@@ -7,30 +7,32 @@
 #include "actors/observed.hpp"
 #include "actors/worker/attach/attach_host.hpp"
 #include "actors/worker/command_inspection.hpp"
-#include "actors/worker/disk_users.hpp"
 #include "actors/worker/environments/preparation.hpp"
-#include "actors/worker/kinds/checkpoint_file.hpp"
 #include "actors/worker/kinds/exec_command.hpp"
-#include "actors/worker/kinds/first_files.hpp"
 #include "actors/worker/launcher_link.hpp"
-#include "actors/worker/output_watch.hpp"
 #include "actors/worker/task_run.hpp"
-#include "actors/worker/task_run_log.hpp"
 #include "files/attempt_files.hpp"
 #include "files/restart_poll.hpp"
 #include "files/resume_files.hpp"
 #include "files/transfer_retries.hpp"
+#include "runtime/disk/disk_guard.hpp"
 #include "runtime/guarded.hpp"
 #include "runtime/health/disk_watch.hpp"
 #include "runtime/os/memory_meter.hpp"
 #include "runtime/os/spare_threads.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "runtime/task/disk_guard.hpp"
-#include "runtime/task/leak_watch.hpp"
-#include "runtime/task/usage_track.hpp"
 #include "runtime/text/task_token.hpp"
+#include "runtime/usage/leak_watch.hpp"
+#include "runtime/usage/usage_track.hpp"
 #include "runtime/worker/command_steps.hpp"
+#include "worker/commands/output_watch.hpp"
+#include "worker/commands/task_run_log.hpp"
+#include "worker/folders/checkpoint_file.hpp"
+#include "worker/folders/disk_users.hpp"
+#include "worker/folders/first_files.hpp"
+#include "worker/folders/private_values.hpp"
 
 #include <caf/atom.hpp>
 #include <caf/stateful_actor.hpp>
@@ -57,10 +59,10 @@ struct start_exec {
   run_start start;
 };
 
-/// Tells a rank that all ranks of its gang are ready.
-struct gang_ready {
+/// See `worker_actions::order_rank`.
+struct rank_order {
   uint64_t id = 0;
-  proto::GangAddresses addresses;
+  proto::RankOrder order;
 };
 
 /// Asks a command to save a checkpoint soon.
@@ -78,11 +80,19 @@ struct renumber_command {
   uint32_t attempt = 0;
 };
 
+/// A user has changed the excludes of a command.
+struct exclude_files {
+  uint64_t id = 0;
+  /// Has only the excludes.
+  proto::TaskFiles files;
+};
+
 /// Sent by the thread that has polled the restart files; *busy* lists those
 /// that are being written.
 struct files_polled {
   uint64_t id = 0;
   std::vector<std::string> busy;
+  std::shared_ptr<const restart_poll> state{};
 };
 
 /// Tells why a checkpoint of a command is not durable.
@@ -133,13 +143,21 @@ struct transfer_done {
   std::vector<std::string> notes{};
   /// After fetching inputs: what was placed in the attempt's folder.
   first_files placed{};
+  /// After fetching inputs: the disk space that the folder takes.
+  uint64_t placed_bytes = 0;
   /// After storing a checkpoint: its tree; absent if there was nothing new.
   std::optional<proto::StoredTree> tree{};
   /// After copying restart files: the description of that checkpoint.
   std::optional<proto::CheckpointInfo> info{};
-  /// The checkpoint has the restart files, but the outputs could not be added.
-  bool omits_outputs = false;
+  /// No copy was made, because the command had begun to write its restart
+  /// files.
+  bool is_postponed = false;
 
+  /// After storing the part of a rank; see `command_steps::on_part_stored`.
+  proto::CopyRound round{};
+
+  /// The command has modified a read-only input.
+  bool has_changed_input = false;
   /// If an output is missing: other files that the command has written.
   std::vector<std::string> unnamed_files{};
   /// After fetching inputs: the folder of the command's environment, if it has
@@ -169,14 +187,14 @@ using transfer_warnings = guarded<std::map<uint64_t, std::string>>;
 
 /// The EXEC_HOST of a node, which supervises all attempts of the kind "exec".
 using exec_host_actor = launch_observer::extend<
-  caf::reacts_to<start_exec>, caf::reacts_to<gang_ready>,
+  caf::reacts_to<start_exec>, caf::reacts_to<rank_order>,
   caf::reacts_to<stop_command>, caf::reacts_to<signal_command>,
   caf::reacts_to<want_checkpoint>, caf::reacts_to<checkpoint_refused>,
   caf::reacts_to<checkpoint_read>, caf::reacts_to<memory_read>,
   caf::reacts_to<transfer_update>, caf::reacts_to<transfer_done>,
   caf::reacts_to<hold_command>, caf::reacts_to<fit_checked>,
   caf::reacts_to<files_polled>, caf::reacts_to<renumber_command>,
-  caf::reacts_to<space_read>,
+  caf::reacts_to<space_read>, caf::reacts_to<exclude_files>,
   caf::replies_to<inspect_command>::with<proto::Reply>,
   caf::reacts_to<caf::tick_atom>>;
 
@@ -229,9 +247,13 @@ struct exec_attempt {
   exec_attempt(start_exec x, const exec_host_options& options)
     : observer(std::move(x.observer)),
       start(std::move(x.start)),
-      steps(start, options.holds_exits),
+      steps(start, options.holds_exits, start.has_store),
       guard(start.log_file, start.output),
-      output(start.log_file, options.commands.rights.secrets),
+      masks(start.is_adopted
+              ? masks_for_log(options.commands.rights.secrets, start.log_file)
+              : secret_store::with_values(options.commands.rights.secrets,
+                                          values_to_mask(start.spec->exec()))),
+      output(start.log_file, masks),
       rights(rights_for(options.commands.rights, start.spec->run_as(),
                         std::string{effective_product(*start.spec)})),
       token(start.is_adopted && start.note ? start.note->token()
@@ -248,6 +270,8 @@ struct exec_attempt {
   command_steps steps;
   /// Keeps the log file within its size limit.
   output_guard guard;
+  /// The node's secrets and the command's private values; may be null.
+  secret_store_ptr masks;
   output_watch output;
 
   /// The user and the secrets of the command. If this is an error, nothing is
@@ -262,6 +286,8 @@ struct exec_attempt {
   uint64_t oom_kills = 0;
   /// Free disk space before the command started; 0 if it was adopted.
   uint64_t free_bytes_at_start = 0;
+  /// Disk space that its inputs and restored files took then.
+  uint64_t placed_bytes = 0;
   /// The size of its `TMPDIR` when it was found to fill the disk.
   uint64_t temporary_bytes = 0;
   /// The disk that it was filling is not the disk of its folder.
@@ -293,8 +319,19 @@ struct exec_attempt {
   /// Saves the restart files. Set only with `--resume`, once the inputs are
   /// fetched.
   std::shared_ptr<resume_files> resume;
+  /// Saves the folder with the checkpoints that the command names; created on
+  /// first use.
+  std::shared_ptr<resume_files> snapshots;
+  /// From `exclude_files`. They wait until the fetch of the inputs has replaced
+  /// the spec.
+  std::optional<proto::TaskFiles> new_excludes;
+  bool has_changed_excludes = false;
   /// Detects writes to the restart files; created on first use.
   std::shared_ptr<restart_poll> poll;
+  /// Its state after the last poll.
+  std::shared_ptr<const restart_poll> last_poll;
+  /// The last periodic copy was postponed, so the next one is not.
+  bool was_postponed = false;
 
   /// The current attempt number, shared with transfer threads. It changes when
   /// a new attempt takes over the command.
@@ -303,13 +340,14 @@ struct exec_attempt {
 
   /// Describes the checkpoint that was last read or copied.
   proto::CheckpointInfo checkpoint_info;
+  /// See `OutputMark`.
+  std::optional<uint64_t> output_at_checkpoint;
 
   /// The files that the next `read_checkpoint` job will read.
   checkpoint_files named;
   /// The file or folder that the next `store_checkpoint` job will upload.
   std::filesystem::path large_checkpoint;
-  /// For a rank whose command has ended; see `list_written_files`.
-  std::optional<proto::WrittenFiles> written;
+  large_checkpoint_kind large_kind = large_checkpoint_kind::named;
 
   /// Set to cancel the current transfer.
   cancel_flag cancel;
@@ -318,6 +356,12 @@ struct exec_attempt {
 };
 
 bool has_full_disk(const exec_attempt& x);
+
+/// Makes `coppice checkpoint` save at each call, because the command ends soon.
+void lift_snapshot_budget(const exec_attempt& x);
+
+/// Calls `write_snapshot_rules`, if the command needs that.
+result<> publish_snapshot_rules(const exec_attempt& x);
 
 /// Adds a note to the output of a command.
 void note_in_log(const exec_attempt& x, std::string_view text);
@@ -349,6 +393,9 @@ struct exec_host_state {
 
   void on_stop(const stop_command& x);
 
+  /// Sends the signal that announces the time limit.
+  void on_warning(exec_attempt& x, const signal_command& what);
+
   void on_checkpoint_read(exec_attempt& x, checkpoint_read& read);
 
   /// Runs the periodic checks that are due: output, timers, memory and disk.
@@ -379,6 +426,8 @@ struct exec_host_state {
   void perform(exec_attempt& x, command_actions::begin_job& what);
 
   void perform(exec_attempt& x, command_actions::cancel_job& what);
+
+  void perform(exec_attempt& x, command_actions::pause& what);
 
   void perform(exec_attempt& x, command_actions::check_fit& what);
 
@@ -485,7 +534,21 @@ struct exec_host_state {
   // -- files to resume from (exec_host_resume.cpp) ----------------------------
 
   /// Returns the work of a job that copies restart files.
-  transfer_work copy_work(const exec_attempt& x, command_job job);
+  transfer_work copy_work(exec_attempt& x, command_job job);
+
+  /// Returns the work of a job that stores a named checkpoint with the folder.
+  transfer_work snapshot_work(exec_attempt& x);
+
+  /// Returns what saves the working folder of *x*.
+  std::shared_ptr<resume_files> saver_of(exec_attempt& x) const;
+
+  /// Extends the work *save*, so that it attaches its tree as a rank's part.
+  static transfer_work part_work(const exec_attempt& x, transfer_work save);
+
+  void on_excludes(exec_attempt& x, proto::TaskFiles files);
+
+  /// Applies `new_excludes` to all jobs that have not begun.
+  void use_new_excludes(exec_attempt& x);
 
   /// Pauses or resumes the command, so that its files can be copied.
   void on_hold(exec_attempt& x, bool is_held);
@@ -594,7 +657,7 @@ exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
 } // namespace coppice
 
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::start_exec)
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::gang_ready)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::rank_order)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::want_checkpoint)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_refused)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::checkpoint_read)
@@ -606,3 +669,4 @@ CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::hold_command)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::fit_checked)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::files_polled)
 CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::renumber_command)
+CAF_ALLOW_UNSAFE_MESSAGE_TYPE(coppice::exclude_files)

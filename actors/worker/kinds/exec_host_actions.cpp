@@ -3,20 +3,20 @@
 
 // The part of the EXEC_HOST that performs the actions of `command_steps`.
 
-#include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
-#include "actors/worker/kinds/small_file.hpp"
-#include "actors/worker/stable_path.hpp"
-#include "files/changed_inputs.hpp"
 #include "files/copies/work_disk.hpp"
 #include "runtime/lease/attempt_end.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/own_ports.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
-#include "runtime/worker/folder_rules.hpp"
+#include "runtime/text/utf8.hpp"
+#include "worker/folders/folder_record.hpp"
+#include "worker/folders/small_file.hpp"
+#include "worker/folders/stable_path.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -43,22 +43,44 @@ void describe_checkpoint(const exec_attempt& x, run_checkpoint& out) {
   info.set_is_failure_copy(x.checkpoint_info.is_failure_copy());
   info.set_needs_retry(info.is_failure_copy()
                        && resume_period(x.start.spec->exec()).count() == 0);
-  for (auto& pattern : x.checkpoint_info.outputs())
-    if (std::ranges::count(x.steps.record().missing_outputs(), pattern) == 0)
-      info.add_outputs(pattern);
-  if (auto& exec = x.start.spec->exec(); resumes(exec)) {
-    *info.mutable_resume() = exec.files().resume();
-    for (auto& tree : copied_trees(exec.files()))
-      info.add_inputs(std::move(tree));
-    auto& record = x.steps.record();
-    *info.mutable_earlier_inputs() = record.began_with().earlier_inputs();
-    *info.mutable_warnings() = record.warnings();
-    for (auto& text : x.checkpoint_info.warnings())
-      record_warning(text, *info.mutable_warnings());
-  }
+  if (x.output_at_checkpoint)
+    info.set_output_bytes(*x.output_at_checkpoint);
+  if (x.checkpoint_info.has_named())
+    *info.mutable_named() = x.checkpoint_info.named();
+  if (!out.tree || !(x.resume || x.steps.record().saves_folder()))
+    return;
+  *info.mutable_resume() = x.checkpoint_info.resume();
+  *info.mutable_excludes() = x.checkpoint_info.excludes();
+  *info.mutable_inputs() = x.checkpoint_info.inputs();
+  *info.mutable_earlier_inputs()
+    = x.steps.record().began_with().earlier_inputs();
+  *info.mutable_removed_links() = x.checkpoint_info.removed_links();
+}
+
+/// Returns whether a process of an earlier attempt may write to its path.
+bool may_meet_strays(const exec_attempt& x) {
+  auto& killed = x.start.strays_killed;
+  return x.has_strays
+         || (x.start.key.attempt > 1 && killed.valid()
+             && killed.wait_for(std::chrono::seconds{0})
+                  != std::future_status::ready);
 }
 
 } // namespace
+
+void lift_snapshot_budget(const exec_attempt& x) {
+  if (x.steps.record().saves_folder())
+    std::ignore = write_small_file(x.start.folder / stopping_name, "");
+}
+
+result<> publish_snapshot_rules(const exec_attempt& x) {
+  auto& exec = x.start.spec->exec();
+  // Most commands start without any, and must not pay for the file.
+  auto has_rules = !exec.files().excludes().empty() || x.has_changed_excludes;
+  return resumes(exec) || (x.steps.record().saves_folder() && has_rules)
+           ? write_snapshot_rules(x.start.folder, exec.files())
+           : ok();
+}
 
 void exec_host_state::perform_actions(exec_attempt& x) {
   // An action may cause an event, which appends further actions.
@@ -74,17 +96,26 @@ void exec_host_state::perform_actions(exec_attempt& x) {
 // -- the process --------------------------------------------------------------
 
 void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
-  if (x.resume
-      && (x.has_strays
-          || !move_to_stable_path(x.start.folder, x.start.key.task)))
-    x.steps.add_warning(step, "it ran under another path, because processes of "
-                              "an earlier attempt could not be ended");
-  auto command = x.rights ? prepare_command(x.start, options.commands,
-                                            {x.rights.value(), x.token})
+  use_new_excludes(x);
+  if (x.start.spec->exec().folder().empty()
+      && (may_meet_strays(x)
+          || !move_to_stable_path(x.start.folder, whole_task_of(x.start)))
+      && (x.resume || !x.start.checkpoints.empty()))
+    note_in_log(x, "warning: it runs under another path, because processes of "
+                   "an earlier attempt could not be ended");
+  auto command = x.rights ? prepare_command(
+                   x.start, options.commands,
+                   {x.rights.value(), x.token, x.steps.record().saves_folder()})
                           : x.rights.error();
+  x.placed_bytes += x.start.checkpoint ? x.start.checkpoint->size() : 0;
   x.start.checkpoint.reset();
   if (!command)
     return fail_start(x, failed("cannot_start", command.error().message));
+  if (auto done = publish_snapshot_rules(x); !done)
+    return fail_start(x, failed("cannot_start", done.error().message));
+  if (auto saved = save_private_values(x.start.log_file, x.start.spec->exec());
+      !saved)
+    return fail_start(x, failed("cannot_start", saved.error().message));
   for (std::string variable : device_variables)
     if (x.start.devices && x.start.spec->exec().env().count(variable) > 0)
       note_in_log(x, variable
@@ -105,13 +136,14 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
   command.value().set_id(x.start.launch_id);
   if (auto note = std::exchange(x.start.note, std::nullopt)) {
     note->set_oom_kills(x.oom_kills);
+    note->set_placed_bytes(x.placed_bytes);
     note->set_token(x.token);
     if (x.start.rank)
       *note->mutable_rank() = *x.start.rank;
     note->set_environment(x.start.environment);
     // Save the files only here: the item of a piece is not filled in before its
     // inputs are fetched.
-    if (auto& exec = x.start.spec->exec(); has_files(exec))
+    if (auto& exec = x.start.spec->exec(); exec.has_files())
       *note->mutable_spec()->mutable_exec()->mutable_files() = exec.files();
     note->mutable_spec()->mutable_exec()->set_folder(
       x.start.spec->exec().folder());
@@ -131,13 +163,16 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
 void exec_host_state::perform(exec_attempt& x, command_actions::report_ready&) {
   auto port = x.start.rank->number() == 0 ? find_free_port() : uint16_t{0};
   if (port)
-    say(x, run_ready{options.commands.address.host, port.value()});
+    say(x, run_ready{options.commands.address.host, port.value(),
+                     to_valid_utf8(own_host_name())});
   else
     x.steps.on_not_started(step, refused_by_node(port.error().message));
 }
 
 void exec_host_state::perform(exec_attempt& x,
                               command_actions::stop_process& what) {
+  if (what.grace.count() > 0 && !x.steps.has_end())
+    lift_snapshot_budget(x);
   stop_command order;
   order.stop.set_id(x.start.launch_id);
   order.stop.set_grace_ms(static_cast<uint64_t>(what.grace.count()));
@@ -198,24 +233,14 @@ void exec_host_state::perform(exec_attempt& x, command_actions::cancel_job&) {
 }
 
 void exec_host_state::read_checkpoint(exec_attempt& x) {
-  x.named.folder = x.start.folder;
-  if (auto* user = x.user())
-    x.named.owner = user->ids.uid();
-  // Outputs that the command has written once need no further scan.
-  auto& unwritten = x.checkpoint_info.written_ms() != 0
-                      ? x.checkpoint_info.outputs()
-                      : x.start.spec->exec().files().outputs();
+  x.named.at = context_of(x);
+  if (x.steps.record().saves_folder())
+    x.named.rules = x.start.spec->exec().files();
   auto read
     = [id = x.start.launch_id, files = std::exchange(x.named, {}),
-       at = context_of(x),
-       patterns = std::vector<std::string>{unwritten.begin(), unwritten.end()},
        now_ms = step.wall_ms, host = caf::actor_cast<exec_host_actor>(self)] {
         checkpoint_read out{id, read_checkpoint_files(files)};
         out.info.set_written_ms(files.named_ms != 0 ? files.named_ms : now_ms);
-        // Record the outputs that are not written yet. The next attempt starts
-        // in a new folder, so it will miss all other outputs.
-        for (auto& pattern : find_unwritten_outputs(at, patterns))
-          out.info.add_outputs(pattern);
         caf::anon_send(host, std::move(out));
       };
   // A file on a dead network mount must not hold up the other commands.
@@ -228,8 +253,6 @@ void exec_host_state::read_checkpoint(exec_attempt& x) {
 void exec_host_state::perform(exec_attempt& x, command_actions::emit& what) {
   if (auto* saved = std::get_if<run_checkpoint>(&what.event))
     describe_checkpoint(x, *saved);
-  if (std::holds_alternative<run_unsaved>(what.event))
-    x.leak = {}; // If memory keeps growing, try to regenerate again.
   if (auto* ended = std::get_if<run_ended>(&what.event))
     clean_up(x, ended->end);
   auto has_succeeded = std::holds_alternative<run_succeeded>(what.event);
@@ -244,20 +267,17 @@ void exec_host_state::clean_up(exec_attempt& x,
   auto is_success = !x.steps.is_stopped() && end.outcome() == proto::SUCCEEDED;
   if (!is_success)
     say(x, run_wrote{x.output.read()});
-  else if (x.start.tells_all_output)
+  else
     *end.mutable_output() = x.output.read();
-  if (x.written)
-    *end.mutable_written() = std::move(*x.written);
   auto has_filled_disk = !x.steps.is_stopped()
                          && end.reason() == proto::ATTEMPT_FAILED
                          && check_disk_space(x, end);
   *options.used_bytes -= x.used_bytes;
   if (attempts.size() == 1)
     *options.used_centicpus = 0;
-  if (x.resume) {
+  if (x.resume)
     update_transfer_warning(x);
-    leave_stable_path(x.start.folder, x.has_strays);
-  }
+  leave_stable_path(x.start.folder, x.has_strays);
   if (has_filled_disk && is_disk_shared(x.start.folder))
     discard_files(x, end);
   if (!options.room)
@@ -271,10 +291,7 @@ void exec_host_state::clean_up(exec_attempt& x,
   // next incarnation would store the outputs again. EXECUTOR_FILES decides
   // whether a folder is kept.
   auto& exec = x.start.spec->exec();
-  const std::chrono::milliseconds ran{step.wall_ms - x.process.at_ms()};
-  auto is_needed
-    = !exec.files().outputs().empty() || may_keep_folder(*x.start.spec, ran);
-  if (has_files(exec) && (!is_success || !is_needed))
+  if (has_files(exec) && (!is_success || !x.steps.has_left_files()))
     options.room->spares.take_back(working_folder_of(x.start),
                                    is_success && !x.has_sessions);
 }

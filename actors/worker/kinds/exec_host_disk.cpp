@@ -50,9 +50,10 @@ bool exec_host_state::check_disk_space(exec_attempt& x,
   if (!is_disk_full(disk) || end.out_of_memory())
     return false;
   auto& message = *end.mutable_error()->mutable_message();
-  auto own = measure_attempt(x.start.folder, {"", x.start.log_file},
-                             device_of(folder));
-  if (has_filled_disk(disk, own.bytes, x.free_bytes_at_start)) {
+  auto own
+    = measure_attempt(x.start.folder, {"", x.start.log_file, 0, x.placed_bytes},
+                      device_of(folder));
+  if (has_filled_disk(disk, own.added_bytes(), x.free_bytes_at_start)) {
     message += filled_disk_hint;
     x.temporary_bytes = own.temporary_bytes;
     return true;

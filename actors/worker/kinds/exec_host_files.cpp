@@ -3,9 +3,7 @@
 
 // The part of the EXEC_HOST that moves the files of commands.
 
-#include "actors/worker/folder_record.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
-#include "actors/worker/kinds/small_file.hpp"
 #include "files/changed_inputs.hpp"
 #include "files/copies/readonly_inputs.hpp"
 #include "files/environments/environment_shelf.hpp"
@@ -14,11 +12,15 @@
 #include "runtime/files/manifest.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/os/folder_walk.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
+#include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/transfer_meter.hpp"
 #include "runtime/text/utf8.hpp"
+#include "worker/folders/folder_record.hpp"
+#include "worker/folders/small_file.hpp"
 
 #include <algorithm>
 #include <system_error>
@@ -39,6 +41,26 @@ transfer_kind transfer_kind_of(command_job x) {
   return x == command_job::fetch_inputs    ? transfer_kind::inputs
          : x == command_job::store_outputs ? transfer_kind::outputs
                                            : transfer_kind::checkpoint;
+}
+
+bool stores_undeclared(const exec_attempt& x) {
+  return x.steps.job() == command_job::store_outputs
+         && x.steps.record().undeclared() != proto::FolderRecord::KEPT;
+}
+
+transfer_retries retries_for(const exec_attempt& x, command_job job) {
+  // Like a last checkpoint, undeclared outputs do not wait for ever.
+  transfer_retries out{stores_undeclared(x) ? transfer_kind::checkpoint
+                                            : transfer_kind_of(job),
+                       x.steps.has_end()};
+  // For these, a full store must not hold up the report of the end.
+  if (stores_undeclared(x) || job == command_job::copy_failed
+      || x.steps.is_part_optional()
+      || (job == command_job::copy_stopped && x.steps.is_success())
+      || (job == command_job::store_checkpoint
+          && x.large_kind != large_checkpoint_kind::named))
+    out.never_wait_for_space();
+  return out;
 }
 
 const char* describe_transfer(transfer_kind x) {
@@ -77,14 +99,35 @@ void run_transfer(const caf::actor_addr& host, uint64_t id,
   send_if_alive(host, std::move(out));
 }
 
+/// Stores what a command without declared outputs has written, if it may be.
+result<> store_changed_files(const file_access& how, const attempt_context& at,
+                             const proto::TaskFiles& files, bool may_store) {
+  auto found = find_unnamed_files(at, files);
+  if (std::error_code ignored;
+      found ? found.value().empty() : !exists(at.working_folder, ignored))
+    return ok();
+  if (!found || !may_store)
+    return found ? error{ec::invalid_argument,
+                         "the task has a secret or a private variable"}
+                 : found.error();
+  return store_undeclared(how, at, found.value());
+}
+
 /// Checks the read-only inputs, and stores the outputs. A marker file is in the
 /// folder while any output is missing from the store.
 result<>
 store_outputs_with_marker(const file_access& how, const attempt_context& at,
                           const proto::TaskFiles& files,
                           proto::FolderRecord record, transfer_done& out) {
-  if (auto okay = check_readonly_inputs(at); !okay || files.outputs().empty())
+  if (auto okay = check_readonly_inputs(at); !okay) {
+    out.has_changed_input = true;
     return okay;
+  }
+  if (auto mode = record.undeclared(); files.outputs().empty())
+    return mode == proto::FolderRecord::KEPT
+             ? ok()
+             : store_changed_files(how, at, files,
+                                   mode == proto::FolderRecord::STORED);
   record.set_working_folder(at.working_folder);
   *record.mutable_outputs() = files.outputs();
   // On a retry, keep the existing record, which may have been marked as synced.
@@ -96,14 +139,18 @@ store_outputs_with_marker(const file_access& how, const attempt_context& at,
   // Ignore a failure: on a full disk, the upload matters more than the marker.
   std::ignore = write_small_file(mark, note.SerializeAsString());
   auto done = store_outputs(how, at, files, out.notes);
-  if (std::error_code ignored; !done && !left_outputs_unstored(done.error()))
+  if (std::error_code ignored;
+      done ? at.rank.has_value() : !left_outputs_unstored(done.error()))
     std::filesystem::remove(mark, ignored);
   if (done || !is_missing_output(done.error()))
     return done;
   record.set_lacks_outputs(true);
   write_record(at.folder, std::move(record));
-  out.unnamed_files = find_unnamed_files(at.working_folder, files,
-                                         how.cache.get(), max_listed_files + 1);
+  if (auto found = find_unnamed_files(at, files))
+    for (auto& x : found.value())
+      if (x.entry.kind() == proto::FileEntry::FILE
+          && out.unnamed_files.size() <= max_listed_files)
+        out.unnamed_files.push_back(x.entry.path());
   return done;
 }
 
@@ -113,7 +160,7 @@ proto::FinishCommand::Item outcome_of_failed_setup(const error& why,
   if (may_pass(why))
     return refused_by_node(text);
   auto end = failed(is_of_files ? "bad_input" : "bad_environment", text);
-  end.set_is_final(is_input_conflict(why));
+  end.set_is_final(is_of_files && is_input_conflict(why));
   return end;
 }
 
@@ -145,13 +192,15 @@ std::string describe_unnamed(const task_id& id,
 proto::FinishCommand::Item end_without_outputs(const run_start& start,
                                                const transfer_done& done) {
   auto& why = *done.failure;
-  auto& id = start.key.task;
-  if (is_changed_input(why))
+  auto id
+    = start.rank ? to_attempt_key(start.rank->gang(), 0).task : start.key.task;
+  if (done.has_changed_input)
     return failed("bad_input", why.message);
   auto text = why.message;
   auto has_others = !done.unnamed_files.empty();
   if (is_beyond_limits(why))
-    text += "; 'coppice get " + to_string(id) + "' fetches them from the node";
+    text += "; 'coppice get " + to_string(start.key.task)
+            + "' fetches them from the node";
   else if (has_others)
     text += describe_unnamed(id, done.unnamed_files);
   auto end = is_missing_output(why)
@@ -161,31 +210,43 @@ proto::FinishCommand::Item end_without_outputs(const run_start& start,
   // write the same files.
   end.set_is_final(is_beyond_limits(why)
                    || (has_others && start.spec->retry().attempts() == 0));
-  end.set_has_unsaved_work(has_others);
+  // Another rank may have written the file under another name.
+  end.set_has_unsaved_work(has_others || start.rank);
   return end;
+}
+
+proto::CopyRound outcome_of_part(const run_start& start,
+                                 const transfer_done& done) {
+  auto out = done.round;
+  if (out.step() == proto::CopyRound::IDLE)
+    out.set_step(proto::CopyRound::GIVEN_UP);
+  if (done.failure)
+    set_error(
+      *out.mutable_failure(),
+      {done.failure->code, "rank " + std::to_string(start.rank->number()) + ": "
+                             + clean_utf8(done.failure->message, 1'024)});
+  return out;
 }
 
 result<> fetch_for_start(const file_access& how, const attempt_context& at,
                          const file_origins& from,
                          const std::optional<preparation>& environment,
                          transfer_done& out) {
-  auto done
-    = environment ? prepare_environment(*environment, how, at, out) : ok();
-  auto placed = done ? place_first_files(how, at, from) : done.error();
-  if (!placed)
-    return placed.error();
-  out.placed = std::move(placed.value());
+  COPPICE_TRY(environment ? prepare_environment(*environment, how, at, out)
+                          : ok());
+  out.placed = COPPICE_TRY(place_first_files(how, at, from));
   out.notes = out.placed.notes;
+  if (!from.spec->exec().files().inputs().empty() || !from.checkpoints.empty()
+      || from.previous > 0)
+    out.placed_bytes
+      = measure_attempt(at.folder, {}, device_of(at.folder)).bytes;
   return ok();
 }
 
 result<>
 store_large_checkpoint(const file_access& how, const attempt_context& at,
                        const std::filesystem::path& from, transfer_done& out) {
-  auto tree = store_checkpoint(how, at, from);
-  if (!tree)
-    return tree.error();
-  out.tree = std::move(tree.value());
+  out.tree = COPPICE_TRY(store_checkpoint(how, at, from));
   return ok();
 }
 
@@ -204,6 +265,8 @@ exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
           return fetch_for_start(how, at, from, environment, out);
         };
     case command_job::store_checkpoint:
+      if (x.large_kind != large_checkpoint_kind::named)
+        return snapshot_work(x);
       return [from = x.large_checkpoint](auto& how, auto& at, auto& out) {
         return store_large_checkpoint(how, at, from, out);
       };
@@ -244,14 +307,18 @@ void exec_host_state::begin_transfer(exec_attempt& x,
                               "what a node starts by itself can only save "
                               "a file of up to 16 MiB"}});
   on_transfer_update(x, {id, ""});
-  const transfer_retries retries{transfer_kind_of(what.job), x.steps.has_end()};
+  auto retries = retries_for(x, what.job);
   // Do not delay the uploads of a task with inputs: the next attempt may be
   // waiting to reuse its folder.
   auto may_batch = x.start.spec->exec().files().inputs().empty();
   auto how = access_for(x.cancel, may_batch);
   how.uploader.set_product(std::string{effective_product(*x.start.spec)});
-  auto run = [=, host = self->address(), at = context_of(x),
-              work = work_of(x, what.job)] {
+  how.uploader.set_is_optional(x.steps.is_part_optional());
+  auto work = work_of(x, what.job);
+  if (x.steps.stores_parts()
+      && transfer_kind_of(what.job) == transfer_kind::checkpoint)
+    work = part_work(x, std::move(work));
+  auto run = [=, host = self->address(), at = context_of(x)] {
     run_transfer(host, id, retries, how, at, work);
   };
   if (!file_threads.run(run))
@@ -269,6 +336,9 @@ attempt_context exec_host_state::context_of(const exec_attempt& x) const {
     x.start.key, x.start.folder,    working_folder_of(x.start),
     {},          x.process.at_ms(), options.room};
   out.number = x.number;
+  out.is_reusable = x.start.spec->reuse();
+  if (x.start.rank && x.start.rank->shares_files())
+    out.rank = x.start.rank->number();
   if (auto* user = x.user())
     out.owner = {user->ids.uid(), user->ids.gid()};
   if (auto& input_cache = options.files.readonly_inputs;
@@ -305,10 +375,6 @@ void exec_host_state::on_transfer_update(exec_attempt& x,
 }
 
 void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
-  // One warning is enough while checkpoints keep leaving out the outputs.
-  if (auto& last = x.checkpoint_info;
-      done.omits_outputs && last.digest() != 0 && last.outputs().empty())
-    done.notes.clear();
   for (size_t i = 0; i < std::min<size_t>(done.notes.size(), 10); ++i)
     note_in_log(x, done.notes[i]);
   switch (transfer_kind_of(x.steps.job())) {
@@ -318,10 +384,21 @@ void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
     case transfer_kind::checkpoint:
       if (done.info)
         x.checkpoint_info = std::move(*done.info);
-      x.steps.on_checkpoint_stored(step, std::move(done.tree), done.failure,
-                                   done.omits_outputs);
+      x.was_postponed = done.is_postponed;
+      if (x.steps.stores_parts())
+        x.steps.on_part_stored(step, outcome_of_part(x.start, done));
+      else
+        x.steps.on_checkpoint_stored(step, std::move(done.tree), done.failure,
+                                     done.is_postponed);
       break;
     case transfer_kind::outputs:
+      if (stores_undeclared(x) && !done.has_changed_input) {
+        if (done.failure)
+          note_in_log(x, "its files stay on the node, and are not stored: "
+                           + done.failure->message);
+        x.steps.on_undeclared_stored(step, done.failure.has_value());
+        break;
+      }
       x.steps.on_outputs_stored(
         step, done.failure ? std::optional{end_without_outputs(x.start, done)}
                            : std::nullopt);
@@ -342,6 +419,7 @@ void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
     x.start.checkpoints.clear();
   x.resume = std::move(done.placed.resume);
   x.has_strays = done.placed.has_strays;
+  x.placed_bytes = done.placed_bytes;
   x.steps.on_inputs_fetched(step, x.start.spec, std::move(done.placed.origin));
 }
 

@@ -5,7 +5,7 @@
 
 #include "actors/worker/kinds/exec_host.hpp"
 #include "runtime/os/own_thread.hpp"
-#include "runtime/task/memory_rules.hpp"
+#include "runtime/usage/memory_rules.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>

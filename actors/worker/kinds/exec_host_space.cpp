@@ -4,13 +4,13 @@
 // The part of the EXEC_HOST that keeps commands from filling the disk.
 
 #include "actors/worker/kinds/exec_host.hpp"
-#include "actors/worker/temporary_folder.hpp"
 #include "files/copies/work_disk.hpp"
 #include "runtime/lease/cause.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/os/own_thread.hpp"
 #include "runtime/text/size_text.hpp"
+#include "worker/folders/temporary_folder.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -46,7 +46,7 @@ void exec_host_state::find_disks() {
 }
 
 void exec_host_state::begin_watching_space(const exec_attempt& x) {
-  options.active->set_start(x.start.folder, file_time_ns());
+  options.active->set_placed_bytes(x.start.folder, x.placed_bytes);
   // It may fill the disk to the same level as the command before it.
   for (auto& space : spaces)
     space.free_bytes = UINT64_MAX;
@@ -106,7 +106,7 @@ void exec_host_state::on_space_read(size_t disk, const disk_reading& read) {
   for (auto& y : read.attempts)
     if (auto* x = find(y.launch_id);
         x && x->steps.phase() == command_phase::running)
-      running.push_back({y.launch_id, y.user, y.written_bytes});
+      running.push_back({y.launch_id, y.user, y.bytes, y.placed_bytes});
   auto id = space.guard.find_culprit(read.free_bytes, running);
   if (!id || !is_disk_shared(space.dir))
     return;
@@ -117,7 +117,7 @@ void exec_host_state::on_space_read(size_t disk, const disk_reading& read) {
     x.steps.on_fills_disk(
       step, "it was stopped because it was filling the disk of its node: it "
             "had written "
-              + render_bytes(size.written_bytes) + ", and only "
+              + render_bytes(size.added_bytes()) + ", and only "
               + render_bytes(read.free_bytes) + " were left");
   });
 }

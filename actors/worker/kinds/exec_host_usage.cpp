@@ -6,12 +6,12 @@
 
 #include "actors/replies.hpp"
 #include "actors/worker/kinds/exec_host.hpp"
-#include "actors/worker/kinds/small_file.hpp"
 #include "runtime/access/token_rules.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/os/boot_time.hpp"
-#include "runtime/task/attach_rules.hpp"
-#include "runtime/task/gpu_report.hpp"
 #include "runtime/text/message_text.hpp"
+#include "runtime/usage/gpu_report.hpp"
+#include "worker/folders/small_file.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -74,13 +74,10 @@ result<session_target> session_target_for(const exec_attempt& x,
   if (start.spec->exec().has_runs_in() && start.environment.empty())
     return error{ec::conflict, "the command was started by an older version of "
                                "Coppice, which did not record its environment"};
-  auto side = x.rights ? prepare_side_command(start, settings,
-                                              {x.rights.value(), x.token},
-                                              request.attach().exec())
-                       : x.rights.error();
-  if (!side)
-    return side.error();
-  out.side = std::move(side.value());
+  out.side = COPPICE_TRY(
+    x.rights ? prepare_side_command(
+      start, settings, {x.rights.value(), x.token}, request.attach().exec())
+             : x.rights.error());
   return out;
 }
 

@@ -7,7 +7,6 @@
 #include "apps/commands/attach/terminal.hpp"
 #include "runtime/os/channel_pump.hpp"
 #include "runtime/text/utf8.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -81,9 +80,6 @@ exec_end relay_command(frame_mailbox& frames, signal_pipe& signals) {
 }
 
 exit_code exec_in_task(context& ctx, proto::AttachRequest request) {
-  if (auto code = exit_code::success;
-      !ctx.expect_format({index_format, "exec"}, code))
-    return exec_failed;
   signal_pipe signals{SIGINT, SIGWINCH, SIGTERM, SIGHUP};
   auto has_terminal = request.exec().has_window();
   auto session = client_session::open(ctx, std::move(request));

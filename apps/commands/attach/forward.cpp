@@ -6,10 +6,11 @@
 #include "apps/commands/attach/session.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/os/channel_pump.hpp"
+#include "runtime/os/peer_account.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/task_state.hpp"
-#include "storage/tables/formats.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -18,7 +19,6 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <csignal>
 #include <system_error>
 #include <utility>
@@ -58,17 +58,16 @@ result<unique_fd> listen_locally(uint16_t& port) {
   return out;
 }
 
-bool read_service_row(context& ctx, const std::string& name,
-                      std::optional<proto::ServiceRow>& out, exit_code& code) {
+cli_result<std::optional<proto::ServiceRow>>
+read_service_row(context& ctx, const std::string& name) {
   proto::Request request;
   request.mutable_services();
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return false;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
+  std::optional<proto::ServiceRow> out;
   for (auto& x : reply.services().services())
     if (x.spec().name() == name && !x.removed())
       out = x;
-  return true;
+  return out;
 }
 
 /// Forwards a local port to a task or service, and opens a new session whenever
@@ -125,10 +124,7 @@ private:
   std::optional<exit_code> resolve_task_target(proto::AttachRequest& out) {
     proto::Request request;
     request.mutable_get()->add_ids(order_.target);
-    proto::Reply reply;
-    if (auto code = exit_code::success;
-        !ctx_.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
     auto task = only_task(reply, order_.target);
     if (!task)
       return end(exit_code::refused, task.error().message);
@@ -145,10 +141,7 @@ private:
   /// Sets a ready instance of the service in *out*, if there is one.
   /// @returns The exit code if forwarding must end.
   std::optional<exit_code> resolve_service_target(proto::AttachRequest& out) {
-    std::optional<proto::ServiceRow> row;
-    if (auto code = exit_code::success;
-        !read_service_row(ctx_, order_.target, row, code))
-      return code;
+    auto row = COPPICE_TRY(read_service_row(ctx_, order_.target));
     if (!row)
       return end(exit_code::refused,
                  "the service " + order_.target + " was removed");
@@ -187,12 +180,27 @@ private:
     return std::nullopt;
   }
 
+  /// Returns whether a connection is from root or this user, and reports any
+  /// other.
+  bool admits(const unique_fd& socket) {
+    auto uid = peer_account(socket.get(), socket_origin::accepted);
+    if (is_root_or_self(uid))
+      return true;
+    print_if_new("refused a connection: "
+                 + (uid ? "the account " + account_name(uid.value())
+                            + " must run its own 'coppice forward'"
+                        : uid.error().message));
+    return false;
+  }
+
   void relay(frame_mailbox& frames) {
     channel_pump pump{frames};
     auto has_ended = false;
     for (uint32_t next = 0; !frames.is_closed() && !has_ended;) {
       while (unique_fd socket{
         ::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC)}) {
+        if (!admits(socket))
+          continue;
         auto frame = frame_for(++next);
         frame.set_opens(true);
         frames.send(std::move(frame));
@@ -217,12 +225,9 @@ private:
 
 exit_code forward_port(context& ctx, forward_options order) {
   std::signal(SIGPIPE, SIG_IGN);
-  auto code = exit_code::success;
   std::optional<proto::ServiceRow> service;
-  if (!ctx.expect_format({index_format, "forward"}, code)
-      || (!begins_with_id(order.target)
-          && !read_service_row(ctx, order.target, service, code)))
-    return code;
+  if (!begins_with_id(order.target))
+    service = COPPICE_TRY(read_service_row(ctx, order.target));
   order.is_service = service.has_value();
   if (service)
     return port_forwarder{ctx, order}.run();
@@ -244,27 +249,20 @@ void declare_forward(boost::program_options::options_description& x) {
 }
 
 result<action> prepare_forward(const arguments& args) {
-  if (auto okay
-      = expect_words(args, 1, 2, "a task id and a port, or a service");
-      !okay)
-    return okay.error();
-  if (auto okay = expect_task_id(args.words[0]); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 2, "a task id and a port, or a service"));
+  COPPICE_TRY(expect_task_id(args.words[0]));
   forward_options order{args.words[0]};
   if (args.words.size() == 2) {
     auto& text = args.words[1];
-    auto read
-      = std::from_chars(text.data(), text.data() + text.size(), order.port);
-    if (order.port == 0 || read.ptr != text.data() + text.size())
+    order.port = parse_number<uint16_t>(text).value_or(0);
+    if (order.port == 0)
       return usage_error(quote(text)
                          + " is not a port from 1 to 65535; for another port "
                            "on this machine, add --local");
   }
-  auto local = args.number("local", 0, 0, 65'535);
-  if (!local)
-    return local.error();
+  auto local = COPPICE_TRY(args.number("local", 0, 0, 65'535));
   if (args.has("local"))
-    order.local = static_cast<uint16_t>(local.value());
+    order.local = static_cast<uint16_t>(local);
   return action{[order](context& ctx) { return forward_port(ctx, order); }};
 }
 
@@ -278,7 +276,7 @@ const command forward_command_info{
   = "Prints a local (loopback) address and forwards its connections, until\n"
     "you press Ctrl-C or the task ends. Only ports on which the task's own\n"
     "processes listen can be reached. If the task restarts, forwarding\n"
-    "continues to its next attempt.\n"
+    "continues to its next attempt. Only you and root can connect.\n"
     "\n"
     "Example: coppice forward 1.1.42 8888\n"
     "         coppice forward plots\n",

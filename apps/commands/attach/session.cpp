@@ -4,7 +4,7 @@
 #include "apps/commands/attach/session.hpp"
 
 #include "actors/replies.hpp"
-#include "runtime/task/attach_rules.hpp"
+#include "runtime/attach/attach_rules.hpp"
 
 #include <fmt/core.h>
 
@@ -45,11 +45,10 @@ client_session::open(context& ctx, proto::AttachRequest first) {
   auto request = session_envelope(std::move(first));
   auto next
     = request.has_attach() ? request.attach() : request.attach_service();
-  auto reply = attach_reply_in(ctx.cluster().ask(std::move(request)));
-  if (!reply)
-    return reply.error();
+  auto reply
+    = COPPICE_TRY(attach_reply_in(ctx.cluster().ask(std::move(request))));
   next.clear_opens();
-  next.set_attempt(reply.value().attempt());
+  next.set_attempt(reply.attempt());
   return std::make_unique<client_session>(ctx.connection(), std::move(next));
 }
 

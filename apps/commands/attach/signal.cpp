@@ -4,8 +4,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
 #include "apps/commands/attach/session.hpp"
-#include "runtime/task/attach_rules.hpp"
-#include "storage/tables/formats.hpp"
+#include "runtime/attach/attach_rules.hpp"
 
 namespace coppice {
 
@@ -17,12 +16,9 @@ void declare_signal(boost::program_options::options_description& x) {
 }
 
 result<action> prepare_signal(const arguments& args) {
-  if (auto okay = expect_words(
-        args, 2, 2, args.words.empty() ? "a task id" : "a signal such as USR1");
-      !okay)
-    return okay.error();
-  if (auto okay = expect_task_id(args.words[0]); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(
+    args, 2, 2, args.words.empty() ? "a task id" : "a signal such as USR1"));
+  COPPICE_TRY(expect_task_id(args.words[0]));
   if (auto known = parse_signal(args.words[1]); !known)
     return usage_error(known.error().message);
   proto::AttachRequest request;
@@ -32,11 +28,8 @@ result<action> prepare_signal(const arguments& args) {
     {args.words[0]}, [request](context& ctx, auto& found) {
       auto own = request;
       own.set_id(found[0]);
-      proto::Reply reply;
-      auto code = exit_code::success;
-      if (ctx.expect_format({index_format, "signal"}, code))
-        ctx.ask(session_envelope(std::move(own)), reply, code);
-      return code;
+      COPPICE_TRY(ctx.ask(session_envelope(std::move(own))));
+      return exit_code::success;
     });
 }
 

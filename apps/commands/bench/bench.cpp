@@ -100,11 +100,9 @@ private:
   result<std::map<std::string, uint64_t>> read_leaders() {
     proto::Request request;
     request.mutable_shards();
-    auto reply = session_.ask(request);
-    if (!reply)
-      return reply.error();
+    auto reply = COPPICE_TRY(session_.ask(request));
     std::map<std::string, uint64_t> out;
-    for (auto& x : reply.value().shards().shards())
+    for (auto& x : reply.shards().shards())
       if (!x.leader().empty())
         out[x.group()] = x.term();
     return out;
@@ -121,9 +119,7 @@ private:
 exit_code run_bench(context& ctx, bench_options options, bool json) {
   proto::Request request;
   request.mutable_caller();
-  proto::Reply reply;
-  if (auto code = exit_code::success; !ctx.ask(request, reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(request));
   auto& caller = reply.caller();
   if (caller.role() == proto::VIEWER) {
     ctx.complain("a benchmark submits tasks, which the role viewer may not do");
@@ -147,16 +143,13 @@ void declare_bench(boost::program_options::options_description& x) {
 }
 
 result<action> prepare_bench(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   if (auto okay = check_product_name(args.text("product")); !okay)
     return usage_error(okay.error().message);
-  auto duration = args.duration("duration", std::chrono::milliseconds{10},
-                                std::chrono::minutes{1});
-  if (!duration)
-    return duration.error();
-  const bench_options options{
-    args.text("product"), duration.value().value_or(std::chrono::seconds{3})};
+  auto duration = COPPICE_TRY(args.duration(
+    "duration", std::chrono::milliseconds{10}, std::chrono::minutes{1}));
+  const bench_options options{args.text("product"),
+                              duration.value_or(std::chrono::seconds{3})};
   return action{[options, json = args.has("json")](context& ctx) {
     return run_bench(ctx, options, json);
   }};

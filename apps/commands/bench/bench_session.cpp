@@ -4,6 +4,7 @@
 #include "apps/commands/bench/bench_session.hpp"
 
 #include "apps/cli/complete_nodes.hpp"
+#include "runtime/refusal.hpp"
 
 #include <algorithm>
 #include <csignal>
@@ -17,7 +18,7 @@ result<proto::Reply> refusal_as_error(result<proto::Reply> reply) {
   if (!reply)
     return error{ec::unreachable, reply.error().message};
   if (auto& x = reply.value(); x.has_error())
-    return error{static_cast<ec>(x.error().code()), x.error().message()};
+    return to_error(x.error());
   return reply;
 }
 

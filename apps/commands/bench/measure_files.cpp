@@ -45,9 +45,8 @@ time_transfer(bench_session& session, const bench_options& options,
   const bench_stopwatch watch;
   load_progress load;
   while (auto count = pacer.next_batch(load)) {
-    auto okay = session.check_continue();
-    if (auto done = okay ? transfer(count) : okay; !done)
-      return done.error();
+    COPPICE_TRY(session.check_continue());
+    COPPICE_TRY(transfer(count));
     load = {load.sent + count, load.done + count, watch.elapsed()};
     session.show_progress(render_bytes(load.done * bench_chunk_bytes));
   }
@@ -57,7 +56,7 @@ time_transfer(bench_session& session, const bench_options& options,
 /// Returns how many chunks to upload: at most a quarter of the free space.
 size_t chunks_to_upload(const object_writer& store) {
   auto out = max_bench_chunks;
-  while (out > 1 && !store.check_space(4 * out * bench_chunk_bytes))
+  while (out > 1 && !store.has_space(4 * out * bench_chunk_bytes))
     out /= 2;
   return out;
 }
@@ -68,9 +67,7 @@ result<bench_figure> measure_upload(bench_session& session,
                                     const bench_options& options,
                                     std::vector<std::string>& ids) {
   file_transfer transfer{session.link(), "", options.product};
-  auto store = object_writer::open(transfer.access());
-  if (!store)
-    return store.error();
+  auto store = COPPICE_TRY(object_writer::open(transfer.access()));
   bench_seconds preparing{};
   auto upload = [&](size_t count) {
     const bench_stopwatch watch;
@@ -80,10 +77,10 @@ result<bench_figure> measure_upload(bench_session& session,
       ids.push_back(x.id());
     }
     preparing += watch.elapsed();
-    return store.value().put(std::move(chunks));
+    return store.put(std::move(chunks));
   };
   const bench_stopwatch total;
-  auto max_chunks = chunks_to_upload(store.value());
+  auto max_chunks = chunks_to_upload(store);
   auto out = time_transfer(session, options, max_chunks, upload);
   if (!out)
     ids.clear();
@@ -102,11 +99,12 @@ result<bench_figure> measure_download(bench_session& session,
     return bench_figure{.skipped = "the upload failed"};
   file_transfer transfer{session.link(), ""};
   auto next = ids.begin();
-  return time_transfer(session, options, ids.size(), [&](size_t count) {
-    auto first = std::exchange(next, next + static_cast<ptrdiff_t>(count));
-    auto data = read_objects(transfer.access(), {first, next});
-    return data ? result<>{ok()} : data.error();
-  });
+  return time_transfer(
+    session, options, ids.size(), [&](size_t count) -> result<> {
+      auto first = std::exchange(next, next + static_cast<ptrdiff_t>(count));
+      COPPICE_TRY(read_objects(transfer.access(), {first, next}));
+      return ok();
+    });
 }
 
 } // namespace coppice

@@ -51,8 +51,7 @@ public:
   }
 
   result<bench_figure> run(method measure) {
-    if (auto okay = read_capacity(); !okay)
-      return okay.error();
+    COPPICE_TRY(read_capacity());
     // The first task creates the product, and shows that tasks run at all.
     auto first = run_one();
     auto out = first ? (this->*measure)() : first.error();
@@ -69,9 +68,7 @@ public:
       auto count = pacer.next_batch(load);
       if (count == 0 && load.done == load.sent)
         break;
-      if (auto okay = count > 0 ? tasks_.submit(count) : collect(load, times);
-          !okay)
-        return okay.error();
+      COPPICE_TRY(count > 0 ? tasks_.submit(count) : collect(load, times));
       load.sent += count;
       times.in_round_trips += session_.round_trip();
     }
@@ -85,10 +82,7 @@ public:
     std::vector<latency_sample> samples;
     const bench_stopwatch watch;
     do {
-      auto x = run_one();
-      if (!x)
-        return x.error();
-      samples.push_back(x.value());
+      samples.push_back(COPPICE_TRY(run_one()));
       session_.show_progress(quantity_text(samples.size(), "task"));
     } while (samples.size() < max_latency_samples
              && watch.elapsed() < options_.duration);
@@ -106,29 +100,21 @@ private:
       if (!out || !are_workers_connecting(out.value().nodes())
           || watch.elapsed() > session_.patience())
         return out;
-      if (auto okay = session_.check_continue(); !okay)
-        return okay.error();
+      COPPICE_TRY(session_.check_continue());
       std::this_thread::sleep_for(std::chrono::milliseconds{100});
     }
   }
 
   result<> read_capacity() {
-    auto nodes = await_workers();
-    if (!nodes)
-      return nodes.error();
+    auto nodes = COPPICE_TRY(await_workers());
     proto::Request request;
     request.mutable_products()->add_names(options_.product);
-    auto products = session_.ask(request);
-    if (!products)
-      return products.error();
+    auto products = COPPICE_TRY(session_.ask(request));
     proto::ProductLimits caps;
-    for (auto& x : products.value().products().products())
+    for (auto& x : products.products().products())
       if (x.name() == options_.product)
         caps = x.limits();
-    auto found = find_capacity(nodes.value().nodes(), caps, kind_);
-    if (!found)
-      return found.error();
-    capacity_ = found.value();
+    capacity_ = COPPICE_TRY(find_capacity(nodes.nodes(), caps, kind_));
     return ok();
   }
 
@@ -145,10 +131,8 @@ private:
 
   /// Waits for the oldest batch, and counts its tasks.
   result<> collect(load_progress& load, load_timing& times) {
-    auto ended = tasks_.await_oldest(false);
-    if (!ended)
-      return ended.error();
-    for (auto& x : ended.value().items()) {
+    auto ended = COPPICE_TRY(tasks_.await_oldest(false));
+    for (auto& x : ended.items()) {
       ++load.done;
       times.queued_ms += x.task().began_ms() - x.task().submitted_ms();
       times.leased_ms += x.task().changed_ms() - x.task().began_ms();
@@ -161,13 +145,11 @@ private:
     using precise_ms = std::chrono::duration<double, std::milli>;
     const bench_stopwatch watch;
     const precise_ms sent = std::chrono::system_clock::now().time_since_epoch();
-    auto submitted = tasks_.submit(1);
-    auto ended = submitted ? tasks_.await_oldest(true) : submitted.error();
-    if (!ended)
-      return ended.error();
+    COPPICE_TRY(tasks_.submit(1));
+    auto ended = COPPICE_TRY(tasks_.await_oldest(true));
     latency_sample out{.sent_ms = sent.count(),
                        .ended_ms = precise_ms{sent + watch.elapsed()}.count()};
-    for (auto& x : ended.value().items())
+    for (auto& x : ended.items())
       for (auto& attempt : x.task().attempts())
         out.started_ms = static_cast<double>(attempt.started_ms());
     return out;

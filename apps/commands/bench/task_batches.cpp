@@ -5,6 +5,7 @@
 
 #include "runtime/batch.hpp"
 #include "runtime/invariant.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 
@@ -51,8 +52,7 @@ task_batches::task_batches(bench_session& session, proto::TaskSpec spec)
 }
 
 result<> task_batches::submit(size_t count) {
-  if (auto okay = session_.check_continue(); !okay)
-    return okay;
+  COPPICE_TRY(session_.check_continue());
   proto::Request request;
   for (size_t i = 0; i < count; ++i) {
     spec_.set_idempotency_key(make_idempotency_key());
@@ -74,7 +74,7 @@ result<> task_batches::record_ids(const proto::SubmitReply& reply) {
   std::vector<std::string> ids;
   for (auto& x : reply.items()) {
     if (x.has_error())
-      out = error{static_cast<ec>(x.error().code()), x.error().message()};
+      out = to_error(x.error());
     else
       ids.push_back(x.id());
   }
@@ -92,20 +92,17 @@ result<proto::GetReply> task_batches::await_oldest(bool with_attempts) {
   get.set_wait_ms(bench_poll_ms);
   auto remaining = open_.front().size();
   for (bench_stopwatch since_last_end;;) {
-    if (auto okay = session_.check_continue(); !okay)
-      return okay.error();
-    auto reply = session_.ask(request);
-    auto ids = reply ? ids_in_progress(reply.value().get()) : reply.error();
-    if (!ids)
-      return ids.error();
-    if (ids.value().empty()) {
+    COPPICE_TRY(session_.check_continue());
+    auto reply = COPPICE_TRY(session_.ask(request));
+    auto ids = COPPICE_TRY(ids_in_progress(reply.get()));
+    if (ids.empty()) {
       open_.pop_front();
-      return std::move(*reply.value().mutable_get());
+      return std::move(*reply.mutable_get());
     }
-    if (std::exchange(remaining, ids.value().size()) > ids.value().size())
+    if (std::exchange(remaining, ids.size()) > ids.size())
       since_last_end = {};
     else if (since_last_end.elapsed() > session_.patience())
-      return explain_stall(ids.value().front());
+      return explain_stall(ids.front());
   }
 }
 
@@ -143,7 +140,7 @@ bool task_batches::send_cancels() {
     // Other errors are about tasks that have ended in the meantime.
     if (!reply
         || std::ranges::any_of(reply.value().cancel().items(), [](auto& x) {
-             return leaves_outcome_open(static_cast<ec>(x.error().code()));
+             return leaves_outcome_open(code_of(x.error()));
            }))
       return false;
   }

@@ -6,7 +6,9 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/refusal.hpp"
 #include "storage/backup/backup_file.hpp"
+#include "storage/rows/cluster_identity.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -40,6 +42,40 @@ struct backup_plan {
   bool without_files = false;
 };
 
+/// Returns the stored id of a cluster, given the findings in its group
+/// `cluster`; empty if it has none.
+std::string cluster_id_in(const file_findings& x) {
+  auto row = x.meta.find(cluster_id_key);
+  return row == x.meta.end() ? "" : row->second;
+}
+
+/// Refuses to replace the backup of another cluster, which may be all that is
+/// left of that cluster. A damaged backup, or any other file, may be replaced.
+/// @param own The new backup, whose last complete group is `cluster`.
+result<> check_replaced_backup(const std::string& file,
+                               const closed_tables& own) {
+  if (std::error_code ignored; !std::filesystem::exists(file, ignored))
+    return ok();
+  auto old = backup_file::open(file);
+  if (!old && old.error().code == ec::corrupt_store)
+    return ok();
+  if (!old)
+    return old.error();
+  auto groups = old.value().group_names();
+  auto found = std::ranges::find(groups, cluster_group);
+  auto id = found == groups.end()
+              ? ""
+              : cluster_id_in(
+                old.value().check(static_cast<size_t>(found - groups.begin())));
+  if (id.empty() || id == cluster_id_in(own.scan(own.groups.size() - 1, {})))
+    return ok();
+  return error{ec::conflict,
+               quote(file) + " is the backup of another cluster, made "
+                 + render_time(old.value().header().made_ms())
+                 + "; restore that cluster with 'coppice restore', choose "
+                   "another name, or remove the file"};
+}
+
 /// Fetches a backup, group by group.
 class fetcher {
 public:
@@ -49,11 +85,11 @@ public:
 
   /// @returns `exit_code::success`, or the exit code of the process; the reason
   ///          has then been printed.
-  exit_code run(bool without_files) {
+  exit_code run(const backup_plan& plan) {
     proto::BackupHeader header;
     header.set_made_ms(now_ms());
     header.set_version(COPPICE_VERSION);
-    header.set_without_files(without_files);
+    header.set_without_files(plan.without_files);
     proto::Reply reply;
     if (!ask({}, reply))
       return code_;
@@ -62,7 +98,10 @@ public:
     if (!keep(out_.begin(header)))
       return code_;
     for (auto& name : header.groups())
-      if (!fetch(name))
+      if (!fetch(name)
+          || (plan.force && name == cluster_group
+              && !keep(
+                check_replaced_backup(plan.file, out_.written_tables()))))
         return code_;
     if (!ask({}, reply))
       return code_;
@@ -70,7 +109,7 @@ public:
       = [](auto& xs) { return std::ranges::count(xs, files_group); };
     if (has_files(reply.backup().groups()) > has_files(header.groups()))
       refuse("the cluster stored its first files during the backup; try again");
-    else if (!without_files)
+    else if (!plan.without_files)
       code_ = back_up_chunks(ctx_, out_, lost_files);
     if (code_ == exit_code::success)
       keep(out_.finish());
@@ -129,7 +168,7 @@ private:
   }
 
   static bool is_gone(const proto::Reply& x) {
-    return x.error().code() == static_cast<uint32_t>(ec::not_found);
+    return code_of(x.error()) == ec::not_found;
   }
 
   bool keep(const result<>& done) {
@@ -229,7 +268,7 @@ exit_code back_up(context& ctx, const backup_plan& x) {
     return exit_code::usage;
   }
   fetcher work{ctx, out.value()};
-  auto code = work.run(x.without_files);
+  auto code = work.run(x);
   if (code != exit_code::success)
     return code;
   auto took = std::chrono::duration_cast<std::chrono::milliseconds>(clock::now()
@@ -244,13 +283,13 @@ exit_code back_up(context& ctx, const backup_plan& x) {
 }
 
 void declare_backup(po::options_description& x) {
-  x.add_options()("force", "replace FILE if it exists")(
+  x.add_options()("force",
+                  "replace FILE, unless it is the backup of another cluster")(
     "without-files", "omit the contents of stored files larger than 64 KiB");
 }
 
 result<action> prepare_backup(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "file"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "file"));
   backup_plan x{args.words[0], args.has("force"), args.has("without-files")};
   return action{[x](context& ctx) { return back_up(ctx, x); }};
 }
@@ -263,7 +302,7 @@ const command backup_command_info{
   .synopsis = "[options] FILE",
   .text
   = "The backup contains every change that was acknowledged before it began,\n"
-    "but not the logs of tasks. The cluster stays available during the\n"
+    "but not all logs of tasks. The cluster stays available during the\n"
     "backup. The data is written to FILE.part, which is renamed to FILE when\n"
     "it is complete. 'coppice restore' creates a cluster from a backup.\n"
     "\n"

@@ -35,8 +35,7 @@ public:
       size_t n = 0;
       for (; n < xs.size() && batch.take(xs[n].size()); ++n)
         done_ += xs[n].size();
-      if (auto okay = copy(xs.first(n)); !okay)
-        return okay;
+      COPPICE_TRY(copy(xs.first(n)));
       xs = xs.subspan(n);
     }
     return ok();

@@ -37,27 +37,23 @@ void declare_drain(po::options_description& x) {
     "wait", "wait until nothing runs on the node any more");
 }
 
-/// Returns the entry of *node*; null after an error message.
-const proto::Node* listed_node(context& ctx, const std::string& node,
-                               const proto::Reply& all, exit_code& code) {
+/// Returns the entry of *node*.
+cli_result<const proto::Node*>
+listed_node(context& ctx, const std::string& node, const proto::Reply& all) {
   for (auto& x : all.nodes().nodes())
     if (x.name() == node)
       return &x;
-  code = exit_code::refused;
   ctx.complain("node " + quote(node) + " is no longer in the list");
-  return nullptr;
+  return exit_code::refused;
 }
 
 /// Prints what the drain waits for, once for each task in *reported*.
-/// @returns False after an error message.
-bool print_waits(context& ctx, const std::string& node,
-                 std::set<std::string>& reported, exit_code& code) {
+cli_result<> print_waits(context& ctx, const std::string& node,
+                         std::set<std::string>& reported) {
   proto::Request request;
   request.mutable_list()->set_node(node);
   request.mutable_list()->set_newest_first(true);
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return false;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& x : reply.list().tasks()) {
     auto text
       = x.checkpoint_refused().empty()
@@ -68,37 +64,39 @@ bool print_waits(context& ctx, const std::string& node,
               << '\n';
   }
   ctx.out.flush();
-  return true;
+  return ok();
 }
 
 exit_code await_empty(context& ctx, const std::string& node) {
-  auto code = exit_code::success;
   std::string moving;
   std::set<std::string> reported;
+  auto has_named_logs = false;
   auto moved = std::chrono::steady_clock::now();
   for (;; std::this_thread::sleep_for(drain_pause)) {
-    proto::Reply nodes;
     proto::Reply services;
     proto::Request request;
     request.mutable_services();
     auto answer
       = ask_complete_nodes(ctx.cluster(), ctx.connection().persistence);
-    if (!ctx.take_reply(std::move(answer), nodes, code))
-      return code;
-    auto* x = listed_node(ctx, node, nodes, code);
-    if (!x
-        || (x->leased() == 0 && !ctx.ask(std::move(request), services, code)))
-      return code;
-    if (x->leased() > 0 && !print_waits(ctx, node, reported, code))
-      return code;
+    auto nodes = COPPICE_TRY(ctx.take_reply(std::move(answer)));
+    auto* x = COPPICE_TRY(listed_node(ctx, node, nodes));
+    if (x->leased() == 0)
+      services = COPPICE_TRY(ctx.ask(std::move(request)));
+    else
+      COPPICE_TRY(print_waits(ctx, node, reported));
     auto left = find_left(node, nodes.nodes(), services.services());
-    if (x->leased() == 0 && left.moving.empty()) {
-      ctx.out << "nothing runs on " << printable(node) << " any more"
+    if (x->leased() == 0 && x->unsent_logs() > 0
+        && !std::exchange(has_named_logs, true))
+      ctx.out << printable(node) << " is storing the output of its tasks\n"
+              << std::flush;
+    if (x->leased() + x->unsent_logs() == 0 && left.moving.empty()) {
+      ctx.out << left.advice << "nothing runs on " << printable(node)
+              << " any more"
               << (left.staying.empty()
                     ? ""
                     : ", except what no other node can run: " + left.staying)
               << "\n";
-      return code;
+      return exit_code::success;
     }
     if (x->drained_ms() == 0) {
       ctx.complain("node " + quote(node) + " was released in the meantime");
@@ -119,35 +117,33 @@ exit_code drain(context& ctx, const drain_order& x) {
   proto::Request request;
   request.mutable_drain()->set_node(x.node);
   request.mutable_drain()->set_deadline_ms(x.deadline.count());
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   proto::Request query;
   query.mutable_nodes();
-  if (!ctx.ask(std::move(query), reply, code))
-    return code;
-  if (is_incomplete(reply))
+  reply = COPPICE_TRY(ctx.ask(std::move(query)));
+  if (is_incomplete(reply)) {
     ctx.out << "Node " << printable(x.node)
             << " gets no tasks until 'coppice release " << printable(x.node)
             << "'; a leader is missing, so its tasks are unknown.\n";
-  else if (auto* now = listed_node(ctx, x.node, reply, code))
+  } else {
+    auto* now = COPPICE_TRY(listed_node(ctx, x.node, reply));
     ctx.out << drain_note(*now, now_ms()) << "\n";
-  else
-    return code;
+  }
   ctx.out.flush();
-  return x.waits ? await_empty(ctx, x.node) : code;
+  if (x.waits)
+    return await_empty(ctx, x.node);
+  proto::Request services;
+  services.mutable_services();
+  reply = COPPICE_TRY(ctx.ask(std::move(services)));
+  ctx.out << find_left(x.node, {}, reply.services()).advice;
+  return exit_code::success;
 }
 
 result<action> prepare_drain(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "node"); !okay)
-    return okay.error();
-  auto deadline = args.duration("deadline", std::chrono::milliseconds{1},
-                                max_stated_duration);
-  if (!deadline)
-    return deadline.error();
-  drain_order x{args.words[0],
-                deadline.value().value_or(std::chrono::milliseconds{0}),
+  COPPICE_TRY(expect_words(args, 1, 1, "node"));
+  auto deadline = COPPICE_TRY(args.duration(
+    "deadline", std::chrono::milliseconds{1}, max_stated_duration));
+  drain_order x{args.words[0], deadline.value_or(std::chrono::milliseconds{0}),
                 args.has("wait")};
   return action{[x](context& ctx) { return drain(ctx, x); }};
 }
@@ -164,7 +160,8 @@ const command drain_command_info{
     "and resume from it on another node. A task with --resume moves the next\n"
     "time it writes its restart files. A task that saves no checkpoint runs\n"
     "until it finishes, or until the --deadline if you set one. Draining a\n"
-    "node again replaces the deadline.\n"
+    "node again replaces the deadline. Services move too, unless they have\n"
+    "files in $COPPICE_DATA.\n"
     "\n"
     "Example: coppice drain worker-3\n"
     "         coppice drain worker-3 --deadline 10m --wait\n",

@@ -33,20 +33,18 @@ void declare_environments(boost::program_options::options_description& x) {
     "json", "print one JSON object per line");
 }
 
-/// Lists the healthy workers in *out*, and warns about those that are down.
-bool find_workers(context& ctx, std::vector<std::string>& out,
-                  exit_code& code) {
-  proto::Reply reply;
+/// Lists the healthy workers, and warns about those that are down.
+cli_result<std::vector<std::string>> find_workers(context& ctx) {
   auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience,
                                    proto::NodesRequest::LIST);
-  if (!ctx.take_reply(std::move(answer), reply, code))
-    return false;
+  auto reply = COPPICE_TRY(ctx.take_reply(std::move(answer)));
+  std::vector<std::string> out;
   for (auto& x : reply.nodes().nodes())
     if (!x.tools().empty() && x.state() == "healthy")
       out.push_back(x.name());
     else if (!x.tools().empty() && x.state() == "down")
       ctx.complain("warning: node " + x.name() + " is down, and was not asked");
-  return true;
+  return out;
 }
 
 std::string render_environments(const std::vector<proto::EnvironmentInfo>& xs) {
@@ -80,9 +78,9 @@ void print_environments(context& ctx, const environments_options& order,
 }
 
 exit_code run_environments(context& ctx, environments_options order) {
+  if (order.nodes.empty())
+    order.nodes = COPPICE_TRY(find_workers(ctx));
   auto code = exit_code::success;
-  if (order.nodes.empty() && !find_workers(ctx, order.nodes, code))
-    return code;
   std::vector<proto::EnvironmentInfo> all;
   for (auto& node : order.nodes) {
     proto::Request request;
@@ -91,10 +89,13 @@ exit_code run_environments(context& ctx, environments_options order) {
     x.set_node(node);
     x.set_id(order.id);
     // If one node fails, still show the results of the others.
-    if (proto::Reply reply; ctx.ask(std::move(request), reply, code))
-      for (auto& found : reply.environments().environments())
+    auto reply = ctx.ask(std::move(request));
+    if (!reply)
+      code = reply.error();
+    else
+      for (auto& found : reply.value().environments().environments())
         all.emplace_back(found).set_node(node);
-    else if (code == exit_code::no_cluster)
+    if (code == exit_code::no_cluster)
       return code;
   }
   if (code == exit_code::success || !all.empty())

@@ -37,28 +37,22 @@ exit_code show(context& ctx, const events_order& x) {
     proto::Request request;
     request.mutable_events()->set_after(after);
     request.mutable_events()->set_limit(limit);
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (!ctx.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     for (auto& event : reply.events().events()) {
       ctx.out << (x.json ? to_json(event) : render_event(event)) << "\n";
       after = event.number();
     }
     ctx.out.flush();
     if (!x.follows)
-      return code;
+      return exit_code::success;
     std::this_thread::sleep_for(events_pause);
   }
 }
 
 result<action> prepare_events(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
-  auto last = args.number("last", 20, 1, most_events);
-  if (!last)
-    return last.error();
-  events_order x{static_cast<uint32_t>(last.value()), args.has("follow"),
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
+  auto last = COPPICE_TRY(args.number("last", 20, 1, most_events));
+  events_order x{static_cast<uint32_t>(last), args.has("follow"),
                  args.has("json")};
   return action{[x](context& ctx) { return show(ctx, x); }};
 }

@@ -12,20 +12,15 @@ namespace {
 exit_code forget(context& ctx, const std::string& node) {
   proto::Request request;
   request.mutable_forget_node()->set_node(node);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
   ctx.out << printable(node) << " is forgotten\n";
-  return code;
+  return exit_code::success;
 }
 
 exit_code forget_down(context& ctx) {
-  proto::Reply reply;
   auto code = exit_code::success;
   auto answer = ask_complete_nodes(ctx.cluster(), ctx.connection().patience);
-  if (!ctx.take_reply(std::move(answer), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.take_reply(std::move(answer)));
   for (auto& x : reply.nodes().nodes()) {
     if ((x.state() != "down" && x.state() != "left") || x.manager()
         || x.regeneration() != proto::NO_PHASE)
@@ -48,8 +43,7 @@ void declare_forget(boost::program_options::options_description& x) {
 
 result<action> prepare_forget(const arguments& args) {
   size_t words = args.has("down") ? 0 : 1;
-  if (auto okay = expect_words(args, words, words, "node"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, words, words, "node"));
   if (words == 0)
     return action{forget_down};
   return action{

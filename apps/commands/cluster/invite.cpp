@@ -12,7 +12,6 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "storage/tables/formats.hpp"
 #include "tls/invitation.hpp"
 
 #include <algorithm>
@@ -29,16 +28,11 @@ struct issued_invitation {
 
 using invitation_printer = exit_code (*)(context&, issued_invitation&);
 
-bool needs_members_format(const proto::InviteRequest& x) {
-  return x.holder().role() == proto::MEMBER || x.has_account();
-}
-
 result<> read_fleet_options(const arguments& args, proto::InviteRequest& out) {
   using std::chrono::days;
-  auto life = args.duration("for", std::chrono::seconds{1}, days{3'650});
-  if (!life)
-    return life.error();
-  out.set_for_ms(life.value().value_or(days{30}).count());
+  auto life
+    = COPPICE_TRY(args.duration("for", std::chrono::seconds{1}, days{3'650}));
+  out.set_for_ms(life.value_or(days{30}).count());
   return ok();
 }
 
@@ -51,7 +45,7 @@ result<> read_client_options(const arguments& args, proto::InviteRequest& out) {
   if (args.has("user"))
     out.set_account(args.text("user"));
   if (auto okay = read_person(args, out.holder().name());
-      needs_members_format(out) && !okay)
+      (out.holder().role() == proto::MEMBER || out.has_account()) && !okay)
     return okay.error();
   if (out.holder().role() == proto::VIEWER && args.has("user"))
     return usage_error("a viewer runs no commands, so --user has no effect");
@@ -60,8 +54,7 @@ result<> read_client_options(const arguments& args, proto::InviteRequest& out) {
 
 result<proto::InviteRequest> read_invite(const arguments& args,
                                          const proto::Identity& holder) {
-  if (auto okay = check_identity(holder); !okay)
-    return okay.error();
+  COPPICE_TRY(check_identity(holder));
   auto is_fleet = holder.kind() == proto::Identity::FLEET;
   if (has_person_options(args) && holder.kind() != proto::Identity::CLIENT)
     return usage_error("--product and --user are for clients");
@@ -69,21 +62,16 @@ result<proto::InviteRequest> read_invite(const arguments& args,
     return usage_error("--for is for fleets");
   proto::InviteRequest out;
   *out.mutable_holder() = holder;
-  auto okay
-    = is_fleet ? read_fleet_options(args, out) : read_client_options(args, out);
-  return okay ? result<proto::InviteRequest>{out} : okay.error();
+  COPPICE_TRY(is_fleet ? read_fleet_options(args, out)
+                       : read_client_options(args, out));
+  return out;
 }
 
 exit_code issue_invitation(context& ctx, const proto::InviteRequest& x,
                            invitation_printer print) {
   proto::Request request;
   *request.mutable_invite() = x;
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if ((needs_members_format(x)
-       && !ctx.expect_format({members_format, "members and --user"}, code))
-      || !ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto made = tls::parse_invitation(reply.invite().word());
   if (!made)
     return ctx.complain_of_silence(made.error());
@@ -97,10 +85,8 @@ exit_code issue_invitation(context& ctx, const proto::InviteRequest& x,
 result<action> invite_action(const arguments& args,
                              const proto::Identity& holder,
                              invitation_printer print) {
-  auto request = read_invite(args, holder);
-  if (!request)
-    return request.error();
-  return action{[x = request.value(), print](context& ctx) {
+  auto request = COPPICE_TRY(read_invite(args, holder));
+  return action{[x = request, print](context& ctx) {
     return issue_invitation(ctx, x, print);
   }};
 }
@@ -144,10 +130,7 @@ result<> direct_node(context& ctx, issued_invitation& x) {
   auto& holder = x.word.holder();
   auto is_manager = holder.kind() == proto::Identity::MANAGER;
   auto managers = list_of_managers(x.reply.managers());
-  auto issuer = parse_host_port(x.reply.address());
-  if (x.reply.cluster().empty() || !issuer)
-    return error{ec::conflict, "manager " + x.word.issuer()
-                                 + " is too old; use 'coppice tls invite'"};
+  auto issuer = COPPICE_TRY(parse_host_port(x.reply.address()));
   if (managers.empty() && is_manager)
     return error{ec::conflict,
                  "manager " + x.word.issuer()
@@ -160,7 +143,7 @@ result<> direct_node(context& ctx, issued_invitation& x) {
     return error{ec::conflict, "a node has the name " + holder.name()
                                  + " already; choose another"};
   if (managers.empty())
-    managers.push_back({x.word.issuer(), issuer.value()});
+    managers.push_back({x.word.issuer(), issuer});
   x.word.mutable_directions()->set_cluster(x.reply.cluster());
   x.word.mutable_directions()->set_managers(show_managers(managers));
   return ok();
@@ -189,8 +172,7 @@ exit_code print_join_line(context& ctx, issued_invitation& x) {
 }
 
 result<action> prepare_invite(const arguments& args) {
-  if (auto okay = expect_words(args, 2, 2, "the role or the name"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 2, 2, "the role or the name"));
   auto& what = args.words[0];
   proto::Identity holder;
   holder.set_name(args.words[1]);

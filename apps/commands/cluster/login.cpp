@@ -11,7 +11,6 @@
 #include "config/node/values.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/access/trust_concerns.hpp"
-#include "storage/tables/formats.hpp"
 #include "tls/keys.hpp"
 
 #include <functional>
@@ -39,26 +38,25 @@ usable_addresses(const proto::NodesReply& nodes, F place_of) {
   return out;
 }
 
-/// The steps of a login. Each step prints an error and sets `code` if it fails.
+/// The steps of a login. Each step prints an error if it fails.
 class login_steps {
 public:
   explicit login_steps(context& ctx) : ctx_(ctx) {}
 
-  bool find_nodes() {
+  cli_result<> find_nodes() {
     proto::Request request;
     request.mutable_nodes()->set_part(proto::NodesRequest::LIST);
     request.mutable_known_addresses();
-    return ctx_.ask(std::move(request), nodes_, code);
+    nodes_ = COPPICE_TRY(ctx_.ask(std::move(request)));
+    return ok();
   }
 
-  bool refresh_profile() {
+  cli_result<> refresh_profile() {
     // An old copy of the list must not replace the saved addresses.
-    if (is_incomplete(nodes_)
-        && !ctx_.take_reply(ask_complete_nodes(ctx_.cluster(),
-                                               ctx_.connection().persistence,
-                                               proto::NodesRequest::LIST),
-                            nodes_, code))
-      return false;
+    if (is_incomplete(nodes_))
+      nodes_ = COPPICE_TRY(ctx_.take_reply(
+        ask_complete_nodes(ctx_.cluster(), ctx_.connection().persistence,
+                           proto::NodesRequest::LIST)));
     auto& file = ctx_.connection().credential;
     auto loaded = load_profile(file);
     if (!loaded)
@@ -75,7 +73,7 @@ public:
         x.add_managers(address);
     auto urls = usable_addresses(nodes_.nodes(), &proto::Node::api_url);
     x.mutable_urls()->Assign(urls.begin(), urls.end());
-    auto is_signed_in = urls.empty() || sign_in(false, *x.mutable_token());
+    auto signed_in = urls.empty() ? ok() : sign_in(false, *x.mutable_token());
     // The list may have removed managers. Without a digest, the next command
     // drops them.
     auto announced = nodes_.addresses();
@@ -83,7 +81,7 @@ public:
     announced.mutable_managers()->Assign(managers.begin(), managers.end());
     *announced.mutable_urls() = x.urls();
     auto saved = save_profile(file, x, announced);
-    return saved ? is_signed_in : fail(saved.error().message, exit_code::usage);
+    return saved ? signed_in : fail(saved.error().message, exit_code::usage);
   }
 
   /// Returns whether a node offers an HTTP API that this machine can use.
@@ -95,57 +93,49 @@ public:
     return uses_tls(nodes_.nodes());
   }
 
-  /// Sets *out* to the address of the dashboard, unless no gateway serves one
-  /// to this machine.
-  bool find_dashboard(bool with_token, std::string& out) {
+  /// Returns the address of the dashboard, which is empty if no gateway serves
+  /// one to this machine.
+  cli_result<std::string> find_dashboard(bool with_token) {
     auto urls = usable_addresses(nodes_.nodes(), &proto::Node::dashboard_url);
     std::string token;
     if (urls.empty())
-      return true;
-    if (with_token && has_tls() && !sign_in(true, token))
-      return false;
-    out = printable(urls[0]);
+      return std::string{};
+    if (with_token && has_tls())
+      COPPICE_TRY(sign_in(true, token));
+    auto out = printable(urls[0]);
     // Browsers would warn of the certificate of the user's own node.
     if (out.starts_with("https://127.")
         && ctx_.connection().credential == own_credential_file())
       out.replace(0, out.find(':'), "http");
     // Browsers do not send the part after the #, so no server logs the token.
     out += token.empty() ? "/" : "/#token=" + token;
-    return true;
+    return out;
   }
 
-  bool print_dashboard_link() {
-    std::string link;
-    if (!find_dashboard(true, link))
-      return false;
+  exit_code print_dashboard_link() {
+    auto link = COPPICE_TRY(find_dashboard(true));
     if (link.empty())
       return fail("no gateway serves the dashboard to this machine; an admin "
                   "can enable that with http.dashboard",
                   exit_code::refused);
     ctx_.out << link << "\n";
-    return true;
+    return exit_code::success;
   }
-
-  exit_code code = exit_code::success;
 
 private:
-  bool fail(const std::string& why, exit_code with) {
+  exit_code fail(const std::string& why, exit_code with) {
     ctx_.complain(why);
-    code = with;
-    return false;
+    return with;
   }
 
-  bool sign_in(bool is_for_browser, std::string& token) {
+  cli_result<> sign_in(bool is_for_browser, std::string& token) {
     auto next = render_token(tls::random_bytes(token_secret_bytes));
     proto::Request request;
     request.mutable_sign_in()->set_hash(hash_token(next));
     request.mutable_sign_in()->set_is_for_browser(is_for_browser);
-    proto::Reply reply;
-    if (!ctx_.expect_format({sharing_format, "sign-ins"}, code)
-        || !ctx_.ask(std::move(request), reply, code))
-      return false;
+    COPPICE_TRY(ctx_.ask(std::move(request)));
     token = next;
-    return true;
+    return ok();
   }
 
   context& ctx_;
@@ -157,15 +147,14 @@ exit_code log_in(context& ctx) {
   auto& how = ctx.connection();
   auto has_profile
     = !how.credential.empty() && !how.address.host.starts_with('@');
-  if (steps.find_nodes()
-      && (!has_profile || !steps.has_tls() || steps.refresh_profile()))
-    steps.print_dashboard_link();
-  return steps.code;
+  COPPICE_TRY(steps.find_nodes());
+  if (has_profile && steps.has_tls())
+    COPPICE_TRY(steps.refresh_profile());
+  return steps.print_dashboard_link();
 }
 
 result<action> prepare_login(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   return action{log_in};
 }
 
@@ -181,10 +170,12 @@ std::optional<std::string> sign_in_everywhere(context& ctx, bool with_token) {
       break;
     std::this_thread::sleep_for(std::chrono::milliseconds{50});
   }
-  std::string link;
-  if (!steps.refresh_profile() || !steps.find_dashboard(with_token, link))
+  if (!steps.refresh_profile())
     return std::nullopt;
-  return link;
+  auto link = steps.find_dashboard(with_token);
+  if (!link)
+    return std::nullopt;
+  return link.value();
 }
 
 exit_code begin_profile(context& ctx, const host_port& manager,
@@ -223,10 +214,11 @@ const command login_command_info{
   .brief = "print a link that signs you in to the dashboard",
   .synopsis = "[options]",
   .text
-  = "The link signs you in with the name and role of your credential. It is\n"
-    "valid for 30 days, so do not share it. The command also refreshes what\n"
-    "'coppice join' saved: the addresses of managers and gateways, and\n"
-    "the sign-in token for the Python SDK.\n"
+  = "The link signs you in with the name and role of your credential. It "
+    "works\n"
+    "once, within ten minutes. The command also refreshes what 'coppice join'\n"
+    "saved: the addresses of managers and gateways, and the sign-in token for\n"
+    "the Python SDK.\n"
     "\n"
     "Example: coppice login\n",
   .declare = nullptr,

@@ -27,10 +27,7 @@ void declare_list(po::options_description& x) {
 }
 
 exit_code show(context& ctx, bool json, const proto::Request& request) {
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(request, reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(request));
   if (json) {
     for (auto& x : reply.managers().managers())
       ctx.out << to_json(x) << "\n";
@@ -39,12 +36,11 @@ exit_code show(context& ctx, bool json, const proto::Request& request) {
   }
   if (!reply.managers().lost_data().empty())
     ctx.complain(reply.managers().lost_data());
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_list(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   proto::Request what;
   what.set_stale(args.has("stale"));
   what.mutable_managers()->set_of_group(args.text("group"));
@@ -92,17 +88,13 @@ result<manager_change> parse_change(const std::vector<std::string>& words) {
 exit_code carry_out(context& ctx, const manager_change& x) {
   proto::Request request;
   *request.mutable_manager() = x.request;
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
   ctx.out << printable(x.done) << "; 'coppice managers' shows the progress\n";
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_change(const arguments& args) {
-  if (auto okay = expect_words(args, 2, 2, "action and manager"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 2, 2, "action and manager"));
   auto x = parse_change(args.words);
   if (!x)
     return x.error();
@@ -123,7 +115,9 @@ const command managers_command_info{
   .text
   = "LAG is the number of log entries by which a manager is behind the\n"
     "leader. A learner is a manager that receives the log but does not vote\n"
-    "until it has caught up.\n"
+    "until it has caught up. The last line has the format of the group's "
+    "data,\n"
+    "which an upgrade raises.\n"
     "\n"
     "Example: coppice managers --connect a:7401,b:7401,c:7401\n",
   .declare = declare_list,

@@ -6,9 +6,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/text/printable.hpp"
-#include "storage/tables/formats.hpp"
-
-#include <boost/algorithm/string/join.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -21,31 +19,27 @@ void declare_member(boost::program_options::options_description& x) {
   x.add_options()("json", "list: print one JSON object per line");
 }
 
-bool read_people(context& ctx, proto::Reply& out, exit_code& code) {
+cli_result<proto::Reply> read_people(context& ctx) {
   proto::Request request;
   request.mutable_people();
-  return ctx.expect_format({members_format, "members"}, code)
-         && ctx.ask(std::move(request), out, code);
+  return ctx.ask(std::move(request));
 }
 
 exit_code list_people(context& ctx, bool json) {
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!read_people(ctx, reply, code))
-    return code;
+  auto reply = COPPICE_TRY(read_people(ctx));
   std::vector<std::vector<std::string>> rows;
   for (auto& x : reply.people().people()) {
     if (json)
       ctx.out << to_json(x) << '\n';
     rows.push_back({printable(x.name()), x.is_member() ? "yes" : "no",
                     x.is_revoked() ? "revoked" : "valid",
-                    printable(boost::algorithm::join(x.products(), ",")),
+                    printable(join(x.products(), ",")),
                     printable(x.account())});
   }
   if (!json)
     ctx.out << render_table({"NAME", "MEMBER", "STATE", "PRODUCTS", "USER"},
                             rows);
-  return code;
+  return exit_code::success;
 }
 
 /// Applies a change to a person, but refuses an unknown name as a probable
@@ -53,11 +47,8 @@ exit_code list_people(context& ctx, bool json) {
 exit_code change_known_person(context& ctx, const proto::PersonCommand& x) {
   proto::Request request;
   request.mutable_credentials();
-  proto::Reply people;
-  proto::Reply known;
-  auto code = exit_code::success;
-  if (!read_people(ctx, people, code) || !ctx.ask(request, known, code))
-    return code;
+  auto people = COPPICE_TRY(read_people(ctx));
+  auto known = COPPICE_TRY(ctx.ask(request));
   if (std::ranges::count(people.people().people(), x.name(),
                          &proto::PersonRow::name)
         == 0
@@ -72,10 +63,8 @@ exit_code change_known_person(context& ctx, const proto::PersonCommand& x) {
 
 result<action> prepare_member(const arguments& args) {
   auto is_set = !args.words.empty() && args.words[0] == "set";
-  if (auto okay = expect_words(args, is_set ? 2 : 1, is_set ? 2 : 1,
-                               is_set ? "the name" : "the action");
-      !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, is_set ? 2 : 1, is_set ? 2 : 1,
+                           is_set ? "the name" : "the action"));
   if (!is_set && args.words[0] != "list")
     return usage_error(quote(args.words[0]) + " is not list or set");
   if (is_set != has_person_options(args) || (is_set && args.has("json")))
@@ -85,11 +74,9 @@ result<action> prepare_member(const arguments& args) {
     return action{[json = args.has("json")](context& ctx) {
       return list_people(ctx, json);
     }};
-  auto change = read_person(args, args.words[1]);
-  if (!change)
-    return change.error();
+  auto change = COPPICE_TRY(read_person(args, args.words[1]));
   return action{
-    [x = change.value()](context& ctx) { return change_known_person(ctx, x); }};
+    [x = change](context& ctx) { return change_known_person(ctx, x); }};
 }
 
 } // namespace

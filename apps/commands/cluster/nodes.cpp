@@ -31,14 +31,11 @@ exit_code show_nodes(context& ctx, const nodes_order& what) {
   auto& fleet = what.fleet;
   proto::Request request;
   request.mutable_nodes();
-  proto::Reply reply;
-  auto code = exit_code::success;
   // The table shows what is unknown. JSON cannot: its numbers would be 0.
   auto answer = what.json && !what.stale
                   ? ask_complete_nodes(ctx.cluster(), ctx.connection().patience)
                   : ctx.cluster().ask(std::move(request));
-  if (!ctx.take_reply(std::move(answer), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.take_reply(std::move(answer)));
   if (!fleet.empty()
       && std::ranges::count(reply.nodes().fleets(), fleet, &proto::Fleet::name)
            == 0)
@@ -53,12 +50,11 @@ exit_code show_nodes(context& ctx, const nodes_order& what) {
     ctx.out << render_nodes(reply.nodes(), now_ms(), fleet,
                             is_incomplete(reply));
   }
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_nodes(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   const nodes_order what{args.has("json"), args.has("stale"),
                          args.text("fleet")};
   return action{[what](context& ctx) { return show_nodes(ctx, what); }};

@@ -4,7 +4,6 @@
 #include "apps/commands/cluster/person_options.hpp"
 
 #include "runtime/access/people.hpp"
-#include "storage/tables/formats.hpp"
 
 namespace coppice {
 
@@ -43,11 +42,8 @@ result<proto::PersonCommand> read_person(const arguments& args,
 exit_code send_person(context& ctx, const proto::PersonCommand& x) {
   proto::Request request;
   *request.mutable_person() = x;
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (ctx.expect_format({members_format, "members and --user"}, code))
-    ctx.ask(std::move(request), reply, code);
-  return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
+  return exit_code::success;
 }
 
 } // namespace coppice

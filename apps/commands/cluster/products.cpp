@@ -6,7 +6,6 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "config/node/values.hpp"
-#include "planning/format_needs.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/share/shard_loads.hpp"
@@ -33,21 +32,17 @@ void declare_json(po::options_description& x) {
 exit_code show_products(context& ctx, bool json) {
   proto::Request request;
   request.mutable_products()->set_with_held(true);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   if (json)
     for (auto& x : reply.products().products())
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_products(reply.products());
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_products(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   return action{[json = args.has("json")](context& ctx) {
     return show_products(ctx, json);
   }};
@@ -65,33 +60,27 @@ void add_loads(context& ctx, proto::Reply& reply) {
   for_products.mutable_products();
   proto::Request for_counts;
   for_counts.mutable_counts();
-  proto::Reply products;
-  proto::Reply counts;
-  auto code = exit_code::success;
-  if (ctx.ask(for_products, products, code)
-      && ctx.ask(for_counts, counts, code))
-    add_shard_loads(products.products(), counts.counts(), shards);
+  if (auto products = ctx.ask(for_products))
+    if (auto counts = ctx.ask(for_counts))
+      add_shard_loads(products.value().products(), counts.value().counts(),
+                      shards);
 }
 
 exit_code show_shards(context& ctx, bool json) {
   proto::Request request;
   request.mutable_shards();
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   add_loads(ctx, reply);
   if (json)
     for (auto& x : reply.shards().shards())
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_shards(reply.shards());
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_shards(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   return action{
     [json = args.has("json")](context& ctx) { return show_shards(ctx, json); }};
 }
@@ -112,26 +101,20 @@ result<uint32_t> parse_shard(std::string_view text) {
 exit_code bind(context& ctx, const proto::BindRequest& x) {
   proto::Request request;
   *request.mutable_bind() = x;
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
   ctx.out << "new tasks of " << printable(x.product()) << " go to shard-"
           << x.shard() << "\n";
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_bind(const arguments& args) {
-  if (auto okay = expect_words(args, 3, 3, "action, product and shard"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 3, 3, "action, product and shard"));
   if (args.words[0] != "bind")
     return usage_error(quote(args.words[0]) + " is not bind or set");
-  auto shard = parse_shard(args.words[2]);
-  if (!shard)
-    return shard.error();
+  auto shard = COPPICE_TRY(parse_shard(args.words[2]));
   proto::BindRequest x;
   x.set_product(args.words[1]);
-  x.set_shard(shard.value());
+  x.set_shard(shard);
   return action{[x](context& ctx) { return bind(ctx, x); }};
 }
 
@@ -189,8 +172,7 @@ result<> read_history(const std::string& text, proto::LimitsChange& out) {
 result<proto::LimitsChange> read_limits(const arguments& args) {
   proto::LimitsChange out;
   if (args.has("history"))
-    if (auto okay = read_history(args.text("history"), out); !okay)
-      return okay.error();
+    COPPICE_TRY(read_history(args.text("history"), out));
   for (auto& x : limit_options) {
     if (!args.has(x.flag))
       continue;
@@ -209,11 +191,7 @@ result<proto::LimitsChange> read_limits(const arguments& args) {
 }
 
 exit_code set_limits(context& ctx, const proto::Request& request) {
-  proto::Reply reply;
-  auto code = exit_code::success;
-  auto need = format_needed_by(request.limits().change());
-  if (!ctx.expect_format(need, code) || !ctx.ask(request, reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(request));
   proto::LimitsChange all;
   *all.mutable_set() = reply.bind().product().limits();
   all.mutable_set()->set_share(share_of(all.set()));
@@ -225,27 +203,23 @@ exit_code set_limits(context& ctx, const proto::Request& request) {
       << format_duration(
            std::chrono::milliseconds{reply.bind().dedupe_window_ms()})
       << "), and for its own --keep\n";
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_product(const arguments& args) {
-  auto change = read_limits(args);
-  if (!change)
-    return change.error();
+  auto change = COPPICE_TRY(read_limits(args));
   auto sets = !args.words.empty() && args.words[0] == "set";
-  if (sets != (change.value().ByteSizeLong() > 0))
+  if (sets != (change.ByteSizeLong() > 0))
     return usage_error(
       "'set PRODUCT' must be used with --share, --max-slots, "
       "--max-ram, --max-gpus, --max-waiting, --max-files or --history");
   if (!sets)
     return prepare_bind(args);
-  if (auto okay = expect_words(args, 2, 2, "the product"); !okay)
-    return okay.error();
-  if (auto okay = check_product_name(args.words[1]); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 2, 2, "the product"));
+  COPPICE_TRY(check_product_name(args.words[1]));
   proto::Request request;
   request.mutable_limits()->set_product(args.words[1]);
-  *request.mutable_limits()->mutable_change() = change.value();
+  *request.mutable_limits()->mutable_change() = change;
   return action{[request](context& ctx) { return set_limits(ctx, request); }};
 }
 

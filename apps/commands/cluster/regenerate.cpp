@@ -10,7 +10,6 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/reason_text.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
@@ -41,13 +40,11 @@ void declare_regenerate(po::options_description& x) {
     "wait", "wait until the regeneration has ended, and print the outcome");
 }
 
-result<std::vector<proto::RegenerationRow>>
-look(context& ctx, const std::set<uint64_t>& numbers, exit_code& code) {
+cli_result<std::vector<proto::RegenerationRow>>
+look(context& ctx, const std::set<uint64_t>& numbers) {
   proto::Request request;
   request.mutable_regenerations()->set_limit(most_regenerations);
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return error{ec::not_found, ""};
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   std::vector<proto::RegenerationRow> out;
   for (auto& x : reply.regenerations().regenerations())
     if (numbers.count(x.number()) > 0)
@@ -87,15 +84,13 @@ exit_code await_end(context& ctx, std::set<uint64_t> numbers,
                     const proto::NodesReply& before) {
   auto code = exit_code::success;
   while (!numbers.empty()) {
-    auto found = look(ctx, numbers, code);
-    if (!found)
-      return code;
+    auto found = COPPICE_TRY(look(ctx, numbers));
     // A member no longer sees those of a service that was removed.
-    if (found.value().empty()) {
+    if (found.empty()) {
       ctx.complain("the regeneration is no longer listed");
       return exit_code::work_failed;
     }
-    for (auto& x : found.value()) {
+    for (auto& x : found) {
       if (is_under_way(x))
         continue;
       numbers.erase(x.number());
@@ -114,15 +109,12 @@ exit_code await_end(context& ctx, std::set<uint64_t> numbers,
 /// Asks until the attempt has ended, since nothing of the request is durable.
 exit_code regenerate_task(context& ctx, const std::string& id,
                           const std::string& reason) {
-  auto code = exit_code::success;
-  if (!ctx.expect_format({resume_format, "regenerations of tasks"}, code))
-    return code;
   proto::Request request;
   auto& x = *request.mutable_regenerate_task();
   x.set_id(id);
   x.set_reason(reason);
-  for (proto::Reply reply; ctx.ask(request, reply, code);
-       std::this_thread::sleep_for(progress_pause)) {
+  for (;; std::this_thread::sleep_for(progress_pause)) {
+    auto reply = COPPICE_TRY(ctx.ask(request));
     auto& said = reply.regenerate_task();
     auto name = "attempt " + std::to_string(said.attempt()) + " of task " + id;
     if (x.attempt() == 0)
@@ -141,7 +133,6 @@ exit_code regenerate_task(context& ctx, const std::string& id,
              ? exit_code::success
              : exit_code::work_failed;
   }
-  return code;
 }
 
 /// A node may have a name that looks like the id of a task.
@@ -165,15 +156,13 @@ exit_code regenerate(context& ctx, const regenerate_order& x) {
   request.mutable_regenerate()->set_target(x.target);
   request.mutable_regenerate()->set_reason(x.reason);
   auto before = x.waits ? look_at_nodes(ctx) : proto::NodesReply{};
-  proto::Reply reply;
   auto code = exit_code::success;
   auto answer = ctx.cluster().ask(std::move(request));
   // Nodes and services take precedence over the names of tasks.
-  if (answer && static_cast<ec>(answer.value().error().code()) == ec::not_found
+  if (answer && code_of(answer.value().error()) == ec::not_found
       && is_task_name(ctx, x.target))
     return regenerate_named_task(ctx, x);
-  if (!ctx.take_reply(std::move(answer), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.take_reply(std::move(answer)));
   std::set<uint64_t> numbers;
   for (auto& row : reply.regenerate().begun()) {
     numbers.insert(row.number());
@@ -191,8 +180,7 @@ exit_code regenerate(context& ctx, const regenerate_order& x) {
 }
 
 result<action> prepare_regenerate(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "node, service or task"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "node, service or task"));
   regenerate_order x{args.words[0],
                      args.has("reason") ? args.text("reason") : "",
                      args.has("wait")};
@@ -223,13 +211,11 @@ void add_those_of_tasks(context& ctx, const history_order& x,
   request.mutable_task_regenerations()->set_of(x.of);
   request.mutable_task_regenerations()->set_limit(x.last);
   auto reply = ctx.cluster().ask(std::move(request));
-  auto why = reply ? to_error(reply.value().error()) : reply.error();
-  // Older managers regenerate no tasks.
-  if ((!reply || reply.value().has_error())
-      && why.code != ec::protocol_violation)
-    ctx.complain("warning: cannot list the regenerations of tasks: "
-                 + why.message);
-  if (!reply || reply.value().regenerations().regenerations().empty())
+  if (!reply || reply.value().has_error())
+    return ctx.complain(
+      "warning: cannot list the regenerations of tasks: "
+      + (reply ? reply.value().error().message() : reply.error().message));
+  if (reply.value().regenerations().regenerations().empty())
     return;
   auto& more = reply.value().regenerations().regenerations();
   rows.insert(rows.end(), more.begin(), more.end());
@@ -240,10 +226,7 @@ exit_code show(context& ctx, const history_order& x) {
   proto::Request request;
   request.mutable_regenerations()->set_of(x.of);
   request.mutable_regenerations()->set_limit(x.last);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto& known = reply.regenerations().regenerations();
   std::vector<proto::RegenerationRow> rows{known.begin(), known.end()};
   add_those_of_tasks(ctx, x, rows);
@@ -252,17 +235,14 @@ exit_code show(context& ctx, const history_order& x) {
   for (auto& row : rows)
     ctx.out << (x.json ? to_json(row) + "\n"
                        : render_regeneration(row, now_ms()));
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_history(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 1, "node, service or task"); !okay)
-    return okay.error();
-  auto last = args.number("last", 20, 1, most_regenerations);
-  if (!last)
-    return last.error();
+  COPPICE_TRY(expect_words(args, 0, 1, "node, service or task"));
+  auto last = COPPICE_TRY(args.number("last", 20, 1, most_regenerations));
   history_order x{args.words.empty() ? "" : args.words[0],
-                  static_cast<uint32_t>(last.value()), args.has("json")};
+                  static_cast<uint32_t>(last), args.has("json")};
   if (x.of.find('/') == std::string::npos || !check_task_path(x.of))
     return action{[x](context& ctx) { return show(ctx, x); }};
   return with_tasks({x.of}, [x](context& ctx, auto& ids) {

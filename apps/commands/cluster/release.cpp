@@ -11,20 +11,16 @@ namespace {
 exit_code release(context& ctx, const std::string& node) {
   proto::Request request;
   request.mutable_release()->set_node(node);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto changed = reply.release().quarantined() || reply.release().drained();
   ctx.out << printable(node)
           << (changed ? " is released" : " was neither quarantined nor drained")
           << "\n";
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_release(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "node"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "node"));
   return action{
     [node = args.words[0]](context& ctx) { return release(ctx, node); }};
 }

@@ -33,6 +33,8 @@ void declare_service(po::options_description& x) {
   add("check", "apply: only check the file; needs no cluster");
   add("wait", "verbs that change a service: show progress until the change is "
               "done; exit with 1 if it fails");
+  add("afresh", "move: also move instances that have files in $COPPICE_DATA; "
+                "they start without these");
   add("follow,f", "logs: keep printing new output");
   add("tail", text_value("N"), "logs: only the last N lines of each instance");
   add("node", text_value("NAME"), "logs: only the output stored on this node");
@@ -53,10 +55,7 @@ proto::HistoryReply fetch_memory_history(context& ctx, const std::string& of) {
 exit_code list(context& ctx, bool json) {
   proto::Request request;
   request.mutable_services();
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto& rows = reply.services().services();
   if (json)
     for (auto& x : rows)
@@ -64,18 +63,17 @@ exit_code list(context& ctx, bool json) {
   else
     ctx.out << render_services({rows.begin(), rows.end()}, now_ms(),
                                fetch_memory_history(ctx, ""));
-  return code;
+  return exit_code::success;
 }
 
 exit_code show(context& ctx, bool json, const std::string& name) {
-  auto code = exit_code::success;
-  auto row = fetch_service(ctx, name, code);
-  if (row && json)
-    ctx.out << to_json(*row) << "\n";
-  else if (row)
-    ctx.out << render_service(*row, now_ms(),
+  auto row = COPPICE_TRY(fetch_service(ctx, name));
+  if (json)
+    ctx.out << to_json(row) << "\n";
+  else
+    ctx.out << render_service(row, now_ms(),
                               fetch_memory_history(ctx, "service:" + name));
-  return code;
+  return exit_code::success;
 }
 
 // -- arguments ----------------------------------------------------------------
@@ -83,23 +81,19 @@ exit_code show(context& ctx, bool json, const std::string& name) {
 result<action> prepare_apply(const std::string& file, bool waits,
                              bool only_checks) {
   constexpr size_t max_file_bytes = size_t{64} << 20;
-  auto text = read_user_input(file, max_file_bytes);
-  if (!text)
-    return text.error();
+  auto text = COPPICE_TRY(read_user_input(file, max_file_bytes));
   std::vector<std::string> warnings;
-  auto services = parse_service_file(text.value(), file, warnings);
-  if (!services)
-    return services.error();
+  auto services = COPPICE_TRY(parse_service_file(text, file, warnings));
   auto base = std::filesystem::path{file}.parent_path();
   if (base.empty() || !std::filesystem::is_regular_file(file))
     base = ".";
   auto inputs = std::make_shared<local_inputs>();
-  for (auto& x : services.value())
+  for (auto& x : services)
     if (auto found = inputs->scan(task_options_of(x), base, warnings); !found)
       return usage_error(file + ": service." + x.name() + ": "
                          + found.error().message);
-  return action{[xs = std::move(services.value()), warnings, waits, only_checks,
-                 base, inputs](context& ctx) mutable {
+  return action{[xs = std::move(services), warnings, waits, only_checks, base,
+                 inputs](context& ctx) mutable {
     for (auto& x : warnings)
       ctx.complain(x);
     if (only_checks) {
@@ -128,11 +122,9 @@ result<action> prepare_service_logs(const arguments& args) {
   x.what.set_node(args.text("node"));
   if (instance)
     x.what.set_instance(*instance);
-  auto tail = args.number("tail", 0, 0, 1'000'000'000);
-  if (!tail)
-    return tail.error();
+  auto tail = COPPICE_TRY(args.number("tail", 0, 0, 1'000'000'000));
   if (args.has("tail"))
-    x.what.set_tail(static_cast<uint32_t>(tail.value()));
+    x.what.set_tail(static_cast<uint32_t>(tail));
   return action{[x](context& ctx) { return print_output(ctx, x); }};
 }
 
@@ -144,6 +136,8 @@ result<> check_service_options(const arguments& args, const std::string& verb) {
     return usage_error("--wait does not work with " + verb);
   if (args.has("check") && (verb != "apply" || args.has("wait")))
     return usage_error("--check only works with apply, and without --wait");
+  if (args.has("afresh") && verb != "move")
+    return usage_error("--afresh only works with move");
   for (std::string option : {"follow", "tail", "node"})
     if (args.has(option) && verb != "logs")
       return usage_error("--" + option + " only works with logs");
@@ -151,15 +145,13 @@ result<> check_service_options(const arguments& args, const std::string& verb) {
 }
 
 result<action> prepare_service(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 2, "action"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 2, "action"));
   auto& verb = args.words[0];
   if (std::ranges::count(service_verbs, verb) == 0)
     return usage_error(quote(verb)
                        + " is not apply, list, show, logs, stop, start, "
                          "restart, rollback, move, kill or remove");
-  if (auto okay = check_service_options(args, verb); !okay)
-    return okay.error();
+  COPPICE_TRY(check_service_options(args, verb));
   auto json = args.has("json");
   auto waits = args.has("wait");
   if (verb == "list") {
@@ -177,27 +169,24 @@ result<action> prepare_service(const arguments& args) {
     return prepare_apply(what, waits, args.has("check"));
   if (verb == "logs")
     return prepare_service_logs(args);
-  return action{[verb, what, waits](context& ctx) {
-    return change_service(ctx, verb, what, waits);
+  return action{[verb, what, waits, afresh = args.has("afresh")](context& ctx) {
+    return change_service(ctx, {verb, what, waits, afresh});
   }};
 }
 
 } // namespace
 
-std::optional<proto::ServiceRow>
-fetch_service(context& ctx, const std::string& name, exit_code& code) {
+cli_result<proto::ServiceRow> fetch_service(context& ctx,
+                                            const std::string& name) {
   proto::Request request;
   request.mutable_services();
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return std::nullopt;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& x : reply.services().services())
     if (x.spec().name() == name)
       return x;
   ctx.complain("there is no service " + quote(name)
                + "; 'coppice service list' lists them");
-  code = exit_code::refused;
-  return std::nullopt;
+  return exit_code::refused;
 }
 
 const command service_command_info{

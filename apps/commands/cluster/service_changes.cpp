@@ -6,7 +6,6 @@
 #include "runtime/health/regeneration/regeneration_targets.hpp"
 #include "runtime/service/deploy_progress.hpp"
 #include "runtime/service/service_settings.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -26,11 +25,10 @@ struct awaited_service {
     = std::chrono::steady_clock::now();
 };
 
-/// Prints the progress of a change if it is new.
-/// @returns Whether the change has ended.
-bool print_deploy_progress(context& ctx, awaited_service& x,
-                           const std::vector<proto::ServiceRow>& all,
-                           exit_code& code) {
+/// Prints the progress of a change if it is new, and returns its state.
+deploy_progress::state_type
+print_deploy_progress(context& ctx, awaited_service& x,
+                      const std::vector<proto::ServiceRow>& all) {
   auto& name = x.row.spec().name();
   auto now = progress_of(x.row, find_service(all, name));
   auto time = std::chrono::steady_clock::now();
@@ -38,13 +36,11 @@ bool print_deploy_progress(context& ctx, awaited_service& x,
     x.last_healthy_at = time;
   else if (time > x.last_healthy_at + unhealthy_timeout_of(x.row.spec()))
     now.state = deploy_progress::state_type::failed;
-  if (now.state == deploy_progress::state_type::failed) {
+  if (now.state == deploy_progress::state_type::failed)
     ctx.complain(name + ": " + now.text);
-    code = exit_code::work_failed;
-  } else if (std::exchange(x.last_printed, now.text) != now.text) {
+  else if (std::exchange(x.last_printed, now.text) != now.text)
     ctx.out << printable(name + ": " + now.text) << std::endl;
-  }
-  return now.state != deploy_progress::state_type::under_way;
+  return now.state;
 }
 
 exit_code await_services(context& ctx, std::vector<awaited_service> xs) {
@@ -55,27 +51,26 @@ exit_code await_services(context& ctx, std::vector<awaited_service> xs) {
     proto::Request request;
     request.mutable_services()->set_known(known);
     request.mutable_services()->set_wait_ms(1'000);
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     auto& rows = reply.services().services();
     if (reply.services().version() != known)
       all.assign(rows.begin(), rows.end());
     known = reply.services().version();
-    for (auto i = xs.begin(); i != xs.end();)
-      i = print_deploy_progress(ctx, *i, all, code) ? xs.erase(i) : i + 1;
+    for (auto i = xs.begin(); i != xs.end();) {
+      auto state = print_deploy_progress(ctx, *i, all);
+      if (state == deploy_progress::state_type::failed)
+        code = exit_code::work_failed;
+      i = state == deploy_progress::state_type::under_way ? i + 1 : xs.erase(i);
+    }
   }
   return code;
 }
 
-std::optional<proto::ServiceRow>
-request_service_change(context& ctx, const proto::ServiceRequest& x,
-                       exit_code& code) {
+cli_result<proto::ServiceRow>
+request_service_change(context& ctx, const proto::ServiceRequest& x) {
   proto::Request request;
   *request.mutable_service() = x;
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return std::nullopt;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   if (auto& text = reply.service().warning(); !text.empty())
     ctx.complain("warning: " + text);
   return reply.service().service();
@@ -103,24 +98,21 @@ result<std::string> plan_rollback(const proto::ServiceRow& x,
 
 /// Builds the request for `restart` or `rollback`, which depend on the
 /// service's current state.
-/// @returns A description for the user; `nullopt` after printing an error.
-std::optional<std::string>
-plan_revision(context& ctx, const std::string& verb, const std::string& name,
-              proto::ServiceRequest& out, exit_code& code) {
-  auto row = fetch_service(ctx, name, code);
-  if (!row)
-    return std::nullopt;
+/// @returns A description for the user.
+cli_result<std::string> plan_revision(context& ctx, const std::string& verb,
+                                      const std::string& name,
+                                      proto::ServiceRequest& out) {
+  auto row = COPPICE_TRY(fetch_service(ctx, name));
   if (verb == "restart") {
     out.set_restart(name);
-    out.set_revision(row->revision());
+    out.set_revision(row.revision());
     return "will restart";
   }
-  auto plan = plan_rollback(*row, out);
+  auto plan = plan_rollback(row, out);
   if (plan)
     return plan.value();
   ctx.complain(plan.error().message);
-  code = exit_code::refused;
-  return std::nullopt;
+  return exit_code::refused;
 }
 
 } // namespace
@@ -133,38 +125,31 @@ exit_code apply_services(context& ctx,
   for (auto& spec : xs) {
     proto::ServiceRequest x;
     *x.mutable_apply() = spec;
-    auto code = exit_code::success;
-    auto is_known = ctx.expect_format(format_needed_by(spec), code);
-    if (auto row
-        = is_known ? request_service_change(ctx, x, code) : std::nullopt) {
+    if (auto row = request_service_change(ctx, x)) {
       ctx.out << spec.name() << " is applied"
-              << (row->stopped() ? ", and stays stopped" : "") << std::endl;
-      applied.push_back({std::move(*row)});
+              << (row.value().stopped() ? ", and stays stopped" : "")
+              << std::endl;
+      applied.push_back({std::move(row.value())});
+    } else {
+      worst = row.error();
     }
-    if (code == exit_code::no_cluster)
-      return code;
-    if (code != exit_code::success)
-      worst = code;
+    if (worst == exit_code::no_cluster)
+      return worst;
   }
   auto ended = waits ? await_services(ctx, std::move(applied)) : worst;
   return worst == exit_code::success ? ended : worst;
 }
 
-exit_code change_service(context& ctx, const std::string& verb,
-                         const std::string& name, bool waits) {
-  auto code = exit_code::success;
-  if (verb != "remove" && verb != "move"
-      && !ctx.expect_format({verb == "kill" ? fleets_format : deploys_format,
-                             ("'service " + verb + "'").c_str()},
-                            code))
-    return code;
+exit_code change_service(context& ctx, const service_order& order) {
+  const auto& [verb, name, waits, afresh] = order;
   proto::ServiceRequest x;
-  std::optional<std::string> done = "will " + verb;
+  auto done = "will " + verb;
   if (verb == "remove") {
     x.set_remove(name);
     done = "will be stopped";
   } else if (verb == "move") {
     x.set_move(name);
+    x.set_afresh(afresh);
   } else if (verb == "kill") {
     x.set_kill(name);
     done = "will be killed";
@@ -173,15 +158,15 @@ exit_code change_service(context& ctx, const std::string& verb,
   } else if (verb == "start") {
     x.set_start(name);
   } else {
-    done = plan_revision(ctx, verb, name, x, code);
+    done = COPPICE_TRY(plan_revision(ctx, verb, name, x));
   }
-  auto row = done ? request_service_change(ctx, x, code) : std::nullopt;
-  if (!row)
-    return code;
-  ctx.out << printable(name + ' ' + *done)
+  auto row = COPPICE_TRY(request_service_change(ctx, x));
+  ctx.out << printable(name + ' ' + done)
           << (waits ? "" : "; 'coppice service list' shows the progress")
           << std::endl;
-  return waits ? await_services(ctx, {{std::move(*row)}}) : code;
+  if (!waits)
+    return exit_code::success;
+  return await_services(ctx, {{std::move(row)}});
 }
 
 } // namespace coppice

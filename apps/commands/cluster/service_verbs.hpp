@@ -14,18 +14,26 @@
 
 namespace coppice {
 
-/// Fetches a service. If that fails, prints the reason and sets *code*.
-std::optional<proto::ServiceRow>
-fetch_service(context& ctx, const std::string& name, exit_code& code);
+/// Fetches a service. If that fails, prints the reason.
+cli_result<proto::ServiceRow> fetch_service(context& ctx,
+                                            const std::string& name);
 
 /// Applies the specs. Continues after a refusal, so that repeating the command
 /// repairs as much as possible.
 exit_code apply_services(context& ctx,
                          const std::vector<proto::ServiceSpec>& xs, bool waits);
 
-/// Sends one change for a service, and with *waits* follows it to its end.
-/// @param verb remove, move, kill, stop, start, restart or rollback.
-exit_code change_service(context& ctx, const std::string& verb,
-                         const std::string& name, bool waits);
+struct service_order {
+  /// remove, move, kill, stop, start, restart or rollback.
+  std::string verb;
+  std::string name;
+  /// Whether to follow the change to its end.
+  bool waits = false;
+  /// See ServiceRequest.
+  bool afresh = false;
+};
+
+/// Sends one change for a service.
+exit_code change_service(context& ctx, const service_order& order);
 
 } // namespace coppice

@@ -34,10 +34,8 @@ result<survey> run_survey(client& asker) {
   survey out{now_ms()};
   for (auto open = out.questions(); !open.empty(); open = out.questions())
     for (auto& question : open) {
-      auto reply = asker.ask(question);
-      if (!reply)
-        return reply.error();
-      out.take(question, reply.value());
+      auto reply = COPPICE_TRY(asker.ask(question));
+      out.take(question, reply);
     }
   return out;
 }
@@ -73,8 +71,7 @@ exit_code show_status(context& ctx, bool json, bool checks) {
 }
 
 result<action> prepare_status(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   return action{[json = args.has("json"), checks = args.has("check")](
                   context& ctx) { return show_status(ctx, json, checks); }};
 }

@@ -29,15 +29,13 @@ void declare_stop(po::options_description& x) {
 result<bool> is_listed_as_gone(client& cluster, const std::string& name) {
   proto::Request request;
   request.mutable_nodes();
-  auto reply = cluster.ask(std::move(request));
-  if (!reply)
-    return reply.error();
-  if (!reply.value().has_nodes())
-    return error{ec::unreachable, reply.value().error().message()};
-  for (auto& x : reply.value().nodes().nodes())
+  auto reply = COPPICE_TRY(cluster.ask(std::move(request)));
+  if (!reply.has_nodes())
+    return error{ec::unreachable, reply.error().message()};
+  for (auto& x : reply.nodes().nodes())
     if (x.name() == name)
       return x.state() == "left" || x.state() == "down";
-  if (is_incomplete(reply.value()))
+  if (is_incomplete(reply))
     return error{ec::not_leader, "a leader is missing"};
   return true;
 }
@@ -91,17 +89,14 @@ exit_code stop(context& ctx, const std::string& name, bool wait) {
     request.mutable_stop();
   else
     request.mutable_stop_node()->set_node(name);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   ctx.out << printable(reply.stop().node()) << " stops" << std::endl;
-  return wait ? wait_until_gone(ctx, name, reply.stop().is_forwarded()) : code;
+  return wait ? wait_until_gone(ctx, name, reply.stop().is_forwarded())
+              : exit_code::success;
 }
 
 result<action> prepare_stop(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 1, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 1, ""));
   auto name = args.words.empty() ? std::string{} : args.words.front();
   auto is_blank = name.empty() && !args.words.empty();
   return action{[name, is_blank, wait = args.has("wait")](context& ctx) {

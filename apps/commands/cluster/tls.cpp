@@ -15,7 +15,6 @@
 #include "runtime/access/token_rules.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "storage/tables/formats.hpp"
 #include "tls/invitation.hpp"
 
 #include <algorithm>
@@ -31,6 +30,8 @@ void declare_tls(po::options_description& x) {
   x.add_options()("config", text_value("FILE"),
                   "create, join: the config file of this node (default: "
                   "/etc/coppice/node.conf)")(
+    "node", text_value("NAME"), "create: the node.id, instead of --config")(
+    "dir", text_value("FOLDER"), "create: the tls.dir, instead of --config")(
     "for", text_value("DURATION"),
     "invite: how long workers can join a fleet (default: 30d)")(
     "force",
@@ -43,34 +44,39 @@ void declare_tls(po::options_description& x) {
 template <class F>
 action request_action(proto::Request request, F print) {
   return [request, print](context& ctx) {
-    proto::Reply reply;
-    auto code = exit_code::success;
-    return ctx.ask(request, reply, code) ? print(ctx, reply) : code;
+    auto reply = COPPICE_TRY(ctx.ask(request));
+    return print(ctx, reply);
   };
 }
 
 // -- enrolment ----------------------------------------------------------------
 
 result<action> prepare_tls_create(const arguments& args) {
-  return action{[config = args.text("config")](context& ctx) {
-    return create_credential(ctx, config);
-  }};
+  if (!args.has("node") && !args.has("dir"))
+    return action{[config = args.text("config")](context& ctx) {
+      return create_credential(ctx, std::filesystem::path{config});
+    }};
+  if (args.text("dir").empty() || !args.has("node") || args.has("config"))
+    return usage_error("give either --config, or both --node and --dir");
+  if (auto okay = check_holder_name(args.text("node")); !okay)
+    return usage_error("--node: " + okay.error().message);
+  node_config node;
+  node.node.id = args.text("node");
+  node.node.roles.manager = true;
+  node.tls.dir = args.text("dir");
+  return action{[node](context& ctx) { return create_credential(ctx, node); }};
 }
 
 result<action> prepare_join(const arguments& args) {
-  auto manager = parse_host_port(args.words[1]);
-  if (!manager)
-    return manager.error();
-  auto invitation = read_single_invitation(args.words[2]);
-  if (!invitation)
-    return invitation.error();
-  return action{[at = manager.value(), x = invitation.value(),
-                 config = args.text("config")](context& ctx) {
-    auto code = join_cluster(ctx, at, x, config);
-    return code != exit_code::success || is_node(x.holder())
-             ? code
-             : begin_profile(ctx, at, x.product());
-  }};
+  auto manager = COPPICE_TRY(parse_host_port(args.words[1]));
+  auto invitation = COPPICE_TRY(read_single_invitation(args.words[2]));
+  return action{
+    [at = manager, x = invitation, config = args.text("config")](context& ctx) {
+      auto code = join_cluster(ctx, at, x, config);
+      return code != exit_code::success || is_node(x.holder())
+               ? code
+               : begin_profile(ctx, at, x.product());
+    }};
 }
 
 // -- lists --------------------------------------------------------------------
@@ -166,8 +172,7 @@ result<action> prepare_trust_change(const arguments& args) {
   auto& x = *request.mutable_trust();
   std::string done;
   if (args.words[0] == "revoke") {
-    if (auto okay = check_holder_name(args.words[1]); !okay)
-      return okay.error();
+    COPPICE_TRY(check_holder_name(args.words[1]));
     x.set_revoke(args.words[1]);
     done = x.revoke()
            + " is revoked; this takes effect on all nodes in a few seconds";
@@ -219,8 +224,7 @@ constexpr std::array<tls_verb, 8> tls_verbs{{
 }};
 
 result<action> prepare_tls(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 4, "the action"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 4, "the action"));
   auto& name = args.words[0];
   auto verb = std::ranges::find(tls_verbs, name, &tls_verb::name);
   if (verb == tls_verbs.end())
@@ -233,12 +237,13 @@ result<action> prepare_tls(const arguments& args) {
   for (std::string option : {"for", "user"})
     if (args.has(option) && name != "invite")
       return usage_error("--" + option + " does not work with " + name);
+  for (std::string option : {"node", "dir"})
+    if (args.has(option) && name != "create")
+      return usage_error("--" + option + " does not work with " + name);
   if (args.has("connect") && verb->option == "config")
     return usage_error("--connect does not work with " + name);
-  auto counted
-    = expect_words(args, verb->min_args + 1, verb->max_args + 1, verb->what);
-  if (!counted)
-    return counted.error();
+  COPPICE_TRY(
+    expect_words(args, verb->min_args + 1, verb->max_args + 1, verb->what));
   return verb->prepare(args);
 }
 

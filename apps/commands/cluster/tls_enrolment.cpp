@@ -46,14 +46,11 @@ struct enrolment {
 result<enrolment> plan_enrolment(const proto::Identity& holder,
                                  const fs::path& config_file) {
   if (is_node(holder)) {
-    auto config = load_enrolment_config(config_file);
-    if (!config)
-      return config.error();
-    if (auto fits = check_holder(config.value(), holder); !fits)
+    auto config = COPPICE_TRY(load_enrolment_config(config_file));
+    if (auto fits = check_holder(config, holder); !fits)
       return error{ec::invalid_argument,
                    "the invitation: " + fits.error().message};
-    return enrolment{credential_file_of(config.value()),
-                     hosts_of(config.value())};
+    return enrolment{credential_file_of(config), hosts_of(config)};
   }
   if (!config_file.empty())
     return error{ec::invalid_argument, "the invitation is for "
@@ -101,9 +98,11 @@ exit_code save_credential(context& ctx, const fs::path& file,
 
 exit_code create_credential(context& ctx, const fs::path& config_file) {
   auto config = load_enrolment_config(config_file);
-  if (!config)
-    return report_enrolment_error(ctx, config.error());
-  auto& x = config.value();
+  return config ? create_credential(ctx, config.value())
+                : report_enrolment_error(ctx, config.error());
+}
+
+exit_code create_credential(context& ctx, const node_config& x) {
   auto file = credential_file_of(x);
   if (!x.node.roles.manager)
     return report_enrolment_error(

@@ -15,6 +15,8 @@ namespace coppice {
 /// @param config The node's config file; empty for /etc/coppice/node.conf.
 exit_code create_credential(context& ctx, const std::filesystem::path& config);
 
+exit_code create_credential(context& ctx, const node_config& x);
+
 /// Parses the invitation of one node or person.
 result<proto::Invitation> read_single_invitation(const std::string& word);
 

@@ -34,10 +34,8 @@ void declare_token(po::options_description& x) {
 exit_code change(context& ctx, const proto::TokenCommand& x) {
   proto::Request request;
   *request.mutable_token()->mutable_change() = x;
-  proto::Reply reply;
-  auto code = exit_code::success;
-  ctx.ask(std::move(request), reply, code);
-  return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
+  return exit_code::success;
 }
 
 /// What `token create` was asked for.
@@ -74,10 +72,8 @@ exit_code create_for(context& ctx, const proto::PersonCommand& who,
                      const token_order& order) {
   proto::Request request;
   request.mutable_tokens();
-  proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   // If the name is taken, `create` fails, and the person must stay unchanged.
   if (std::ranges::count(reply.tokens().tokens(), order.row.name(),
                          &proto::TokenRow::name)
@@ -92,10 +88,8 @@ result<action> prepare_create(const arguments& args) {
   auto role = parse_role(args.text("role"));
   if (!role)
     return usage_error("--role: " + role.error().message);
-  auto validity = args.duration("expires", std::chrono::milliseconds{1'000},
-                                longest_validity);
-  if (!validity)
-    return validity.error();
+  auto validity = COPPICE_TRY(args.duration(
+    "expires", std::chrono::milliseconds{1'000}, longest_validity));
   proto::TokenRow row;
   row.set_name(args.words[1]);
   row.set_role(role.value());
@@ -105,16 +99,13 @@ result<action> prepare_create(const arguments& args) {
   x.mutable_created()->set_hash(std::string(token_hash_bytes, '\0'));
   if (auto okay = check_token_change(x); !okay)
     return usage_error(okay.error().message);
-  const token_order order{
-    row, validity.value().value_or(std::chrono::milliseconds{0}),
-    args.has("json")};
+  const token_order order{row, validity.value_or(std::chrono::milliseconds{0}),
+                          args.has("json")};
   if (row.role() != proto::MEMBER && !has_person_options(args))
     return action{[order](context& ctx) { return create(ctx, order); }};
-  auto person = read_person(args, row.name());
-  if (!person)
-    return person.error();
-  person.value().set_is_member(row.role() == proto::MEMBER);
-  return action{[order, who = person.value()](context& ctx) {
+  auto person = COPPICE_TRY(read_person(args, row.name()));
+  person.set_is_member(row.role() == proto::MEMBER);
+  return action{[order, who = person](context& ctx) {
     return create_for(ctx, who, order);
   }};
 }
@@ -124,18 +115,16 @@ result<action> prepare_create(const arguments& args) {
 exit_code list_tokens(context& ctx, bool json) {
   proto::Request request;
   request.mutable_tokens()->set_with_sign_ins(true);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& x : *reply.mutable_tokens()->mutable_tokens()) {
     x.clear_hash();
+    x.clear_parent();
     if (json)
       ctx.out << to_json(x) << "\n";
   }
   if (!json)
     ctx.out << render_tokens(reply.tokens(), now_ms());
-  return code;
+  return exit_code::success;
 }
 
 // -- revoke -------------------------------------------------------------------
@@ -164,22 +153,18 @@ result<> expect_options(const arguments& args, const std::string& verb) {
 }
 
 result<action> prepare_token(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 2, "action and name"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 2, "action and name"));
   auto& verb = args.words[0];
   if (verb != "create" && verb != "list" && verb != "revoke")
     return usage_error(quote(verb) + " is not create, list or revoke");
-  if (auto okay = expect_options(args, verb); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_options(args, verb));
   if (verb == "list") {
-    if (auto okay = expect_words(args, 1, 1, "action"); !okay)
-      return okay.error();
+    COPPICE_TRY(expect_words(args, 1, 1, "action"));
     return action{[json = args.has("json")](context& ctx) {
       return list_tokens(ctx, json);
     }};
   }
-  if (auto okay = expect_words(args, 2, 2, "action and name"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 2, 2, "action and name"));
   if (verb == "create")
     return prepare_create(args);
   return action{

@@ -6,10 +6,9 @@
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
-#include "storage/tables/formats.hpp"
 
-#include <boost/algorithm/string/case_conv.hpp>
 #include <spdlog/fmt/fmt.h>
 
 namespace po = boost::program_options;
@@ -52,11 +51,7 @@ exit_code show_usage(context& ctx, const usage_query_options& what) {
   proto::Request request;
   *request.mutable_usage() = what.request;
   request.mutable_usage()->set_since_ms(now_ms() - what.since.count());
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.expect_format({sharing_format, "usage"}, code)
-      || !ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto& all = reply.usage();
   std::vector<std::vector<std::string>> rows;
   for (auto& x : what.heading == "DAY" ? all.days() : all.items())
@@ -68,25 +63,20 @@ exit_code show_usage(context& ctx, const usage_query_options& what) {
     ctx.out << render_table({what.heading, "SLOT-H", "CPU-H", "RAM-GIB-H",
                              "PEAK-GIB-H", "GPU-H", "LOST-H"},
                             rows);
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_usage(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
-  auto since = args.duration("since", {}, max_stated_duration);
-  if (!since)
-    return since.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
+  auto since = COPPICE_TRY(args.duration("since", {}, max_stated_duration));
   auto by = args.has("by") ? args.text("by") : "product";
   if (by != "product" && by != "owner" && by != "day")
     return usage_error("--by: " + quote(by) + " is not product, owner or day");
   if (!is_valid_utf8(args.text("product"))
       || !is_valid_utf8(args.text("owner")))
     return usage_error("--product and --owner must be UTF-8");
-  usage_query_options what{{},
-                           since.value().value_or(std::chrono::days{30}),
-                           boost::algorithm::to_upper_copy(by),
-                           args.has("json")};
+  usage_query_options what{
+    {}, since.value_or(std::chrono::days{30}), to_upper(by), args.has("json")};
   what.request.set_by_owner(by == "owner");
   what.request.set_product(args.text("product"));
   what.request.set_owner(args.text("owner"));

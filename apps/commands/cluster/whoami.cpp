@@ -5,8 +5,7 @@
 #include "apps/render/json.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/text/printable.hpp"
-
-#include <boost/algorithm/string/join.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <string>
 #include <utility>
@@ -24,7 +23,7 @@ std::string render_caller(const proto::Caller& x) {
   add("name      ",
       x.name().ends_with('?') ? x.name() + " (not authenticated)" : x.name());
   add("role      ", std::string{role_name(x.role())});
-  add("products  ", boost::algorithm::join(x.products(), ", "));
+  add("products  ", join(x.products(), ", "));
   add("account   ", x.account());
   return out;
 }
@@ -32,12 +31,10 @@ std::string render_caller(const proto::Caller& x) {
 exit_code show_caller(context& ctx, bool json) {
   proto::Request request;
   request.mutable_caller();
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (ctx.ask(std::move(request), reply, code))
-    ctx.out << (json ? to_json(reply.caller()) + '\n'
-                     : render_caller(reply.caller()));
-  return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
+  ctx.out << (json ? to_json(reply.caller()) + '\n'
+                   : render_caller(reply.caller()));
+  return exit_code::success;
 }
 
 void declare_whoami(boost::program_options::options_description& x) {
@@ -45,8 +42,7 @@ void declare_whoami(boost::program_options::options_description& x) {
 }
 
 result<action> prepare_whoami(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   return action{
     [json = args.has("json")](context& ctx) { return show_caller(ctx, json); }};
 }

@@ -7,6 +7,7 @@
 #include "apps/cli/part_path.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/text/duration.hpp"
 
 #include <utility>
@@ -35,36 +36,28 @@ std::string irreplaceable(const part_path& x) {
 }
 
 /// Like `context::take_reply`, for a request to a part.
-bool take_part_reply(context& ctx, const part_path& x,
-                     result<proto::Reply> answer, proto::PartReply& out,
-                     exit_code& code) {
-  if (!answer) {
-    code = ctx.complain_of_silence(answer.error());
-    return false;
-  }
+cli_result<proto::PartReply> take_part_reply(context& ctx, const part_path& x,
+                                             result<proto::Reply> answer) {
+  if (!answer)
+    return ctx.complain_of_silence(answer.error());
   auto& reply = answer.value();
   if (reply.has_error()) {
-    auto is_conflict
-      = reply.error().code() == static_cast<uint32_t>(ec::conflict);
+    auto is_conflict = code_of(reply.error()) == ec::conflict;
     ctx.complain(is_conflict && !x.parts.empty() ? irreplaceable(x)
                                                  : reply.error().message());
-    code = exit_code::refused;
-    return false;
+    return exit_code::refused;
   }
-  out = std::move(*reply.mutable_part());
-  return true;
+  return std::move(*reply.mutable_part());
 }
 
 /// Requests an action on a part.
-bool ask_part(context& ctx, const part_path& x, proto::Request request,
-              proto::PartReply& out, exit_code& code) {
-  return take_part_reply(ctx, x, ctx.cluster().ask(std::move(request)), out,
-                         code);
+cli_result<proto::PartReply> ask_part(context& ctx, const part_path& x,
+                                      proto::Request request) {
+  return take_part_reply(ctx, x, ctx.cluster().ask(std::move(request)));
 }
 
 result<part_path> one_part(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, part_words); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, part_words));
   auto path = resolve(args.words.front());
   if (path.parts.empty())
     return usage_error(
@@ -80,22 +73,17 @@ void declare_inspect(po::options_description& x) {
 }
 
 result<action> prepare_inspect(const arguments& args) {
-  auto path = one_part(args);
-  if (!path)
-    return path.error();
-  return action{[x = path.value(), json = args.has("json")](context& ctx) {
+  auto path = COPPICE_TRY(one_part(args));
+  return action{[x = path, json = args.has("json")](context& ctx) {
     auto request = request_for(x);
     request.mutable_part()->set_inspect(true);
-    proto::PartReply reply;
-    auto code = exit_code::success;
-    if (!ask_part(ctx, x, std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ask_part(ctx, x, std::move(request)));
     if (json)
       ctx.out << to_json(reply) << "\n";
     else
       for (auto& line : reply.lines())
         ctx.out << printable(line) << "\n";
-    return code;
+    return exit_code::success;
   }};
 }
 
@@ -104,10 +92,7 @@ result<action> prepare_inspect(const arguments& args) {
 /// Prints the outcome of a change: "executor-0 is started again."
 exit_code report_change(context& ctx, const part_path& x,
                         result<proto::Reply> answer) {
-  proto::PartReply reply;
-  auto code = exit_code::success;
-  if (!take_part_reply(ctx, x, std::move(answer), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(take_part_reply(ctx, x, std::move(answer)));
   if (!reply.would_stop().empty()) {
     ctx.complain(reply.would_stop() + ". Use 'coppice restart --yes /"
                  + to_string(x) + "', or 'coppice drain' first");
@@ -115,7 +100,7 @@ exit_code report_change(context& ctx, const part_path& x,
   }
   for (auto& line : reply.lines())
     ctx.out << printable(x.parts.back() + " " + line) << ".\n";
-  return code;
+  return exit_code::success;
 }
 
 void declare_restart(po::options_description& x) {
@@ -124,10 +109,8 @@ void declare_restart(po::options_description& x) {
 }
 
 result<action> prepare_restart(const arguments& args) {
-  auto path = one_part(args);
-  if (!path)
-    return path.error();
-  return action{[x = path.value(), force = args.has("yes")](context& ctx) {
+  auto path = COPPICE_TRY(one_part(args));
+  return action{[x = path, force = args.has("yes")](context& ctx) {
     auto request = request_for(x);
     request.mutable_part()->set_restart(true);
     request.mutable_part()->set_force(force);
@@ -155,9 +138,8 @@ exit_code kill_with_node(context& ctx, const part_path& x,
                          const proto::Request& request) {
   auto before = start_of_node(ctx, x.node);
   auto answer = ctx.cluster().ask(request);
-  auto is_lost = !answer
-                 || static_cast<ec>(answer.value().error().code())
-                      == ec::deadline_exceeded;
+  auto is_lost
+    = !answer || code_of(answer.value().error()) == ec::deadline_exceeded;
   if (before && is_lost
       && start_of_node(ctx, x.node).value_or(*before) != *before) {
     proto::Reply killed;
@@ -168,10 +150,8 @@ exit_code kill_with_node(context& ctx, const part_path& x,
 }
 
 result<action> prepare_kill(const arguments& args) {
-  auto path = one_part(args);
-  if (!path)
-    return path.error();
-  return action{[x = path.value(), force = args.has("yes")](context& ctx) {
+  auto path = COPPICE_TRY(one_part(args));
+  return action{[x = path, force = args.has("yes")](context& ctx) {
     auto request = request_for(x);
     request.mutable_part()->mutable_kill()->set_force(force);
     return force ? kill_with_node(ctx, x, request)
@@ -182,8 +162,7 @@ result<action> prepare_kill(const arguments& args) {
 // -- send ---------------------------------------------------------------------
 
 result<action> prepare_send(const arguments& args) {
-  if (auto okay = expect_words(args, 2, 2, "a PART and a request"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 2, 2, "a PART and a request"));
   auto path = resolve(args.words[0]);
   proto::Request inner;
   if (auto okay = from_json(args.words[1], inner); !okay)
@@ -193,20 +172,16 @@ result<action> prepare_send(const arguments& args) {
   return action{[path, inner](context& ctx) {
     auto request = request_for(path);
     *request.mutable_part()->mutable_send() = inner;
-    proto::PartReply reply;
-    auto code = exit_code::success;
-    if (!ask_part(ctx, path, std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ask_part(ctx, path, std::move(request)));
     ctx.out << to_json(reply.reply()) << "\n";
-    return reply.reply().has_error() ? exit_code::refused : code;
+    return reply.reply().has_error() ? exit_code::refused : exit_code::success;
   }};
 }
 
 // -- log ----------------------------------------------------------------------
 
 result<action> prepare_log(const arguments& args) {
-  if (auto okay = expect_words(args, 2, 4, "level LEVEL [TIME] [NODE]"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 2, 4, "level LEVEL [TIME] [NODE]"));
   auto words = args.words;
   if (words[0] != "level")
     return usage_error("there is no 'log " + printable(words[0])
@@ -226,13 +201,10 @@ result<action> prepare_log(const arguments& args) {
   return action{[path, level](context& ctx) {
     auto request = request_for(path);
     *request.mutable_part()->mutable_log_level() = level;
-    proto::PartReply reply;
-    auto code = exit_code::success;
-    if (!ask_part(ctx, path, std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ask_part(ctx, path, std::move(request)));
     for (auto& line : reply.lines())
       ctx.out << printable(reply.node() + " " + line) << ".\n";
-    return code;
+    return exit_code::success;
   }};
 }
 

@@ -33,30 +33,26 @@ struct top_order {
   bool list = false;
 };
 
-bool look(context& ctx, const top_order& x, proto::TreePart& out,
-          exit_code& code) {
+cli_result<proto::TreePart> look(context& ctx, const top_order& x) {
   proto::Request request;
   request.mutable_tree()->set_node(x.place.node);
   request.mutable_tree()->set_patience_ms(patience_ms);
   request.mutable_tree()->set_watch(true);
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return false;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto* found = find_part(reply.tree().root(), x.place.parts);
   if (found == nullptr) {
     ctx.complain("there is no " + to_string(x.place)
                  + "; 'coppice tree' shows all parts");
-    code = exit_code::refused;
-    return false;
+    return exit_code::refused;
   }
-  out.Clear();
+  proto::TreePart out;
   auto has_only_work = std::ranges::none_of(
     found->parts(), [](auto& y) { return y.work().empty(); });
   if (found->parts().empty() || (has_only_work && !x.list))
     *out.add_parts() = *found;
   else
     out = *found;
-  return true;
+  return out;
 }
 
 void print(context& ctx, const top_order& x,
@@ -82,19 +78,14 @@ void print(context& ctx, const top_order& x,
 
 exit_code show(context& ctx, const top_order& x) {
   live_frame frame;
-  auto code = exit_code::success;
-  proto::TreePart before;
-  if (!look(ctx, x, before, code))
-    return code;
+  auto before = COPPICE_TRY(look(ctx, x));
   for (;;) {
     std::this_thread::sleep_for(x.list ? list_pause : top_pause);
-    proto::TreePart after;
-    if (!look(ctx, x, after, code))
-      return code;
+    auto after = COPPICE_TRY(look(ctx, x));
     print(ctx, x, part_rates(before, after, !x.list), frame);
     ctx.out.flush();
     if (x.once || !ctx.out)
-      return code;
+      return exit_code::success;
     before = std::move(after);
   }
 }
@@ -106,8 +97,7 @@ void declare_top(po::options_description& x) {
 }
 
 result<action> prepare_top(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 1, "at most one NODE or PART"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 1, "at most one NODE or PART"));
   top_order x;
   x.place = resolve(args.words.empty() ? "" : args.words.front());
   x.once = args.has("once");

@@ -75,15 +75,7 @@ exit_code trace(context& ctx, const trace_order& x, const std::string& task) {
   uint64_t after = 0;
   while (seen < x.messages) {
     wanted.mutable_trace()->set_after(after);
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (!ctx.ask(request, reply, code))
-      return code;
-    if (!task.empty() && !reply.part().filters()) {
-      ctx.complain("node " + reply.part().node()
-                   + " runs a version that does not know --task");
-      return exit_code::refused;
-    }
+    auto reply = COPPICE_TRY(ctx.ask(request));
     if (!std::exchange(has_heading, true))
       ctx.out << pad("TIME", 12) << "  " << pad("FROM", 22) << "  "
               << pad("TOOK", 8) << "  MESSAGE\n";
@@ -106,22 +98,17 @@ exit_code trace(context& ctx, const trace_order& x, const std::string& task) {
 }
 
 result<action> prepare_trace(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "a PART, as NODE/directory"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "a PART, as NODE/directory"));
   trace_order x;
   x.part = resolve(args.words.front());
   auto task = args.text("task");
   if (x.part.parts.empty() && task.empty())
     return usage_error(quote(args.words.front()) + " is a node, not a part");
-  auto time = args.duration("for", std::chrono::milliseconds{100},
-                            std::chrono::seconds{60});
-  if (!time)
-    return time.error();
-  x.time = time.value().value_or(x.time);
-  auto n = args.number("messages", default_messages, 1, most_messages);
-  if (!n)
-    return n.error();
-  x.messages = n.value();
+  auto time = COPPICE_TRY(args.duration("for", std::chrono::milliseconds{100},
+                                        std::chrono::seconds{60}));
+  x.time = time.value_or(x.time);
+  x.messages
+    = COPPICE_TRY(args.number("messages", default_messages, 1, most_messages));
   x.json = args.has("json");
   x.ticks = args.has("ticks");
   return with_tasks({task}, [x](context& ctx, const auto& ids) {

@@ -19,20 +19,16 @@ void declare_tree(po::options_description& x) {
 exit_code show(context& ctx, const std::string& node, bool json) {
   proto::Request request;
   request.mutable_tree()->set_node(node);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   if (json)
     ctx.out << to_json(reply.tree()) << "\n";
   else
     ctx.out << render_tree(reply.tree(), now_ms());
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_tree(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 1, "at most one NODE"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 1, "at most one NODE"));
   auto node = args.words.empty() ? resolve("").node : args.words.front();
   return action{[node, json = args.has("json")](context& ctx) {
     return show(ctx, node, json);

@@ -2,26 +2,22 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
-#include "apps/cli/local_inputs.hpp"
+#include "apps/cli/file_transfer.hpp"
+#include "apps/cli/local_definitions.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
 #include "config/definitions/definition_changes.hpp"
 #include "config/definitions/definition_file.hpp"
 #include "config/definitions/definition_origins.hpp"
-#include "config/definitions/job_tables.hpp"
-#include "config/definitions/toml_limits.hpp"
-#include "config/definitions/user_input.hpp"
+#include "files/equal_inputs.hpp"
 #include "proto/client.pb.h"
-#include "runtime/spec/option_fields.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/retry_default.hpp"
-#include "runtime/spec/spec_check.hpp"
-#include "runtime/spec/task_files.hpp"
 #include "runtime/stable_hash.hpp"
-#include "runtime/trigger/definition_review.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
 #include "storage/tables/formats.hpp"
 
-#include <boost/algorithm/string/case_conv.hpp>
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
@@ -54,6 +50,7 @@ void declare_apply(po::options_description& x) {
 struct apply_input {
   proto::DefinitionCommand all;
   std::vector<definition_file> files;
+  local_definitions local;
   std::vector<std::string> warnings;
   bool is_strict = false;
   bool is_diff = false;
@@ -67,101 +64,11 @@ struct apply_input {
   std::map<std::string, std::string> other_files;
 };
 
-/// Returns the folder against which a definition's relative paths are resolved.
-std::filesystem::path folder_of_file(const std::string& file) {
-  auto base = std::filesystem::path{file}.parent_path();
-  return base.empty() ? "." : base;
-}
-
-/// Calls *fun* for each task that uses files, passing the folder and product of
-/// its definition. Stops when *fun* returns false.
-template <class F>
-bool for_each_with_files(apply_input& x, F fun) {
-  auto visit
-    = [&](proto::TaskSpec& task, const std::string& name, const auto& files) {
-        auto slash = name.find('/');
-        return fun(task, folder_of_file(files.at(name)),
-                   slash == name.npos ? std::string{default_product}
-                                      : name.substr(0, slash));
-      };
-  for (auto& flow : *x.all.mutable_put())
-    for (auto& job : *flow.mutable_jobs())
-      if (uses_files(job.task())
-          && !visit(*job.mutable_task(), flow.name(), x.flow_files))
-        return false;
-  for (auto& trigger : *x.all.mutable_put_triggers())
-    if (uses_files(trigger.task())
-        && !visit(*trigger.mutable_task(), trigger.name(), x.other_files))
-      return false;
-  return true;
-}
-
-/// Calls *check* for each task that uses files, and prefixes the first error
-/// with the task's full TOML key.
-result<> check_tasks_with_files(const proto::DefinitionCommand& x,
-                                const auto& check) {
-  result<> out = ok();
-  auto visit = [&](const std::string& section, const proto::TaskSpec& task) {
-    if (!out || !uses_files(task))
-      return;
-    if (auto okay = check(task); !okay)
-      out = usage_error(section + "." + with_option_keys(okay.error()).message);
-  };
-  for (auto& flow : x.put())
-    for (auto& job : flow.jobs())
-      visit("jobs." + job.name(), job.task());
-  for (auto& trigger : x.put_triggers())
-    visit("trigger." + trigger.name(), trigger.task());
-  return out;
-}
-
 /// Scans the input files of all definitions, and adds their warnings to *x*.
-/// @returns Why an input cannot be uploaded; empty if all can.
-std::string scan_inputs(apply_input& x, local_inputs& inputs) {
-  for (auto& file : x.files) {
-    auto scan = [&](const proto::TaskSpec& task) {
-      return inputs.scan(task, folder_of_file(file.name), x.warnings);
-    };
-    auto okay = file.check_with(
-      [&](auto& change) { return check_tasks_with_files(change, scan); });
-    if (!okay)
-      return okay.error().message;
-  }
-  return {};
-}
-
-/// Refuses a `split` value that names an existing file, in the current folder
-/// or next to the definition. `split` does not read files.
-result<> check_split_files(const definition_file& x) {
-  std::error_code ignored;
-  for (auto& flow : x.change.put())
-    for (auto& job : flow.jobs())
-      for (auto& base : {std::filesystem::path{},
-                         std::filesystem::path{x.name}.parent_path()})
-        if (auto file = file_in_split(job);
-            !file.empty() && is_regular_file(base / file, ignored))
-          return x.locate(
-            usage_error("jobs." + job.name() + '.' + split_from_file_error));
+result<> scan_inputs(apply_input& x) {
+  for (auto& file : x.files)
+    COPPICE_TRY(x.local.scan(file, x.warnings));
   return ok();
-}
-
-result<definition_file> read_definitions(const std::string& file) {
-  auto text = read_user_input(file, max_toml_bytes);
-  if (!text)
-    return text.error();
-  auto parsed
-    = parse_definition_file(text.value(), file == "-" ? "(input)" : file);
-  if (!parsed && text.value().find("[service.") != std::string::npos)
-    return usage_error(quote(file)
-                       + " defines services: use 'coppice service apply'");
-  if (!parsed)
-    return parsed.error();
-  if (auto okay = load_tables(parsed.value(), folder_of_file(file)); !okay)
-    return okay.error();
-  for (auto& okay : {parsed.value().check(), check_split_files(parsed.value())})
-    if (!okay)
-      return okay.error();
-  return parsed;
 }
 
 std::string job_count_suffix(const proto::Flow& x) {
@@ -184,7 +91,7 @@ struct apply_summary {
            const std::vector<std::string>& differences = {}) {
     proto::AppliedDefinition x;
     x.set_name(name);
-    x.set_kind(boost::algorithm::to_lower_copy(kind));
+    x.set_kind(to_lower(kind));
     x.set_change(change);
     x.mutable_differences()->Add(differences.begin(), differences.end());
     json += to_json(x) + '\n';
@@ -201,34 +108,46 @@ struct known_definitions {
   std::map<std::string, proto::Calendar> calendars;
 };
 
-bool fetch_known_definitions(context& ctx, const proto::DefinitionCommand& x,
-                             known_definitions& out, exit_code& code) {
-  proto::Reply reply;
+cli_result<known_definitions>
+fetch_known_definitions(context& ctx, const proto::DefinitionCommand& x) {
+  known_definitions out;
   if (x.put_size() > 0) {
     proto::Request request;
     for (auto& y : x.put())
       request.mutable_flows()->add_names(y.name());
-    if (!ctx.ask(std::move(request), reply, code))
-      return false;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     for (auto& y : reply.flows().flows())
       out.flows[y.definition().flow().name()] = y.definition().flow();
   }
   if (x.put_triggers_size() + x.put_calendars_size() == 0)
-    return true;
+    return out;
   proto::Request request;
   request.mutable_triggers()->set_is_for_change(true);
   for (auto& y : x.put_triggers())
     request.mutable_triggers()->add_names(y.name());
   for (auto& y : x.put_calendars())
     request.mutable_triggers()->add_names(y.name());
-  if (!ctx.ask(std::move(request), reply, code))
-    return false;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& y : reply.triggers().triggers())
     if (y.definition().has_trigger())
       out.triggers[y.definition().trigger().name()] = y.definition().trigger();
   for (auto& y : reply.triggers().calendars())
     out.calendars[y.name()] = y;
-  return true;
+  return out;
+}
+
+/// Makes inputs count as unchanged if only the times of their files differ.
+void keep_known_inputs(context& ctx, const known_definitions& known,
+                       proto::DefinitionCommand& all) {
+  file_transfer transfer{ctx, ""};
+  equal_inputs inputs{transfer.access()};
+  for (auto& x : *all.mutable_put())
+    if (auto old = known.flows.find(x.name()); old != known.flows.end())
+      inputs.keep(old->second, x);
+  for (auto& x : *all.mutable_put_triggers())
+    if (auto old = known.triggers.find(x.name());
+        old != known.triggers.end() && x.has_task())
+      inputs.keep(old->second.task(), *x.mutable_task());
 }
 
 /// A member's file may have a calendar with the name of a global one, which
@@ -318,19 +237,15 @@ uint64_t id_of_file(const std::string& file) {
 }
 
 /// Adds the removal of the definitions that have left the files, or names them.
-exit_code add_leftovers(context& ctx, const apply_input& order,
-                        proto::ChangeFlowsRequest& out,
-                        apply_summary& summary) {
-  auto code = exit_code::success;
-  auto format = ctx.find_format(safe_defaults_format, code);
-  if (format < lasting_changes_format)
-    return code;
+cli_result<> add_leftovers(context& ctx, const apply_input& order,
+                           uint32_t format, proto::ChangeFlowsRequest& out,
+                           apply_summary& summary) {
   auto& change = *out.mutable_change();
   proto::Request request;
   proto::Reply reply;
   *request.mutable_flows() = order.origins.request();
-  if (request.flows().ByteSizeLong() > 0 && !ctx.ask(request, reply, code))
-    return code;
+  if (request.flows().ByteSizeLong() > 0)
+    reply = COPPICE_TRY(ctx.ask(request));
   // For 0.13. Its leader would remove a trigger that has a backlog.
   auto prunes = order.prunes
                 && (order.is_prune_explicit || format >= safe_defaults_format);
@@ -346,14 +261,14 @@ exit_code add_leftovers(context& ctx, const apply_input& order,
       summary.add(kind, name, "removed");
   for (auto& line : notes)
     ctx.complain("note: " + line);
-  return code;
+  return ok();
 }
 
 /// Applying unchanged files succeeds even if the cluster refuses changes. Who
 /// may not change a definition cannot prune it either, and needs no warning.
 void warn_of_unrecorded_origins(context& ctx, const proto::Error& why) {
   // A missing role has no error code of its own.
-  if (why.code() != static_cast<uint32_t>(ec::forbidden)
+  if (code_of(why) != ec::forbidden
       && !why.message().starts_with("this needs the role"))
     ctx.complain("warning: these definitions will stay if they leave their "
                  "files, which the cluster has not recorded: "
@@ -362,29 +277,24 @@ void warn_of_unrecorded_origins(context& ctx, const proto::Error& why) {
 
 exit_code apply_all(context& ctx, apply_input order) {
   auto& all = order.all;
-  local_inputs inputs;
-  if (auto fault = scan_inputs(order, inputs); !fault.empty()) {
-    ctx.complain(fault);
+  if (auto okay = scan_inputs(order); !okay) {
+    ctx.complain(okay.error().message);
     return exit_code::usage;
   }
   if (!warn_of(ctx, order.warnings, order.is_strict))
     return exit_code::usage;
-  known_definitions known;
-  auto code = exit_code::success;
-  if (!for_each_with_files(
-        order, [&](auto& task, const auto& base, const auto& product) {
-          code = inputs.store(ctx, task, base, product);
-          return code == exit_code::success;
-        }))
-    return code;
-  if (!ctx.expect_format(format_needed_by(all), code))
-    return code;
-  auto format = ctx.find_format(safe_defaults_format, code);
-  if (!format || !fetch_known_definitions(ctx, all, known, code))
-    return code;
+  for (auto& x : *all.mutable_put())
+    COPPICE_TRY(
+      order.local.store(ctx, x, folder_of_file(order.flow_files.at(x.name()))));
+  for (auto& x : *all.mutable_put_triggers())
+    COPPICE_TRY(order.local.store(
+      ctx, x, folder_of_file(order.other_files.at(x.name()))));
+  auto format = COPPICE_TRY(ctx.find_format());
+  auto known = COPPICE_TRY(fetch_known_definitions(ctx, all));
+  keep_known_inputs(ctx, known, all);
   // Compares the definitions in the form in which the leader stores them.
-  if (*format >= safe_defaults_format)
-    record_retry_default(all);
+  if (format >= safe_defaults_format)
+    record_defaults(all);
   if (!warn_of(ctx, find_other_sources(all, known), order.is_strict))
     return exit_code::refused;
   proto::Request request;
@@ -402,22 +312,19 @@ exit_code apply_all(context& ctx, apply_input order) {
   take_changes(*all.mutable_put_calendars(), known.calendars,
                *change.mutable_put_calendars(), order.takes_over, summary);
   auto is_unchanged = change.ByteSizeLong() == 0;
-  if (code
-      = add_leftovers(ctx, order, *request.mutable_change_flows(), summary);
-      code != exit_code::success)
-    return code;
+  COPPICE_TRY(add_leftovers(ctx, order, format, *request.mutable_change_flows(),
+                            summary));
   proto::Reply reply;
   if (change.ByteSizeLong() > 0 && !order.is_diff) {
     auto removes = !request.change_flows().pruned_files().empty();
     auto answer = ctx.cluster().ask(std::move(request));
-    if (removes && answer
-        && answer.value().error().code() == static_cast<uint32_t>(ec::conflict))
+    if (removes && answer && code_of(answer.value().error()) == ec::conflict)
       answer.value().mutable_error()->mutable_message()->append(
         "; with --no-prune, the old definitions stay active beside the new");
     if (is_unchanged && !removes && answer && answer.value().has_error())
       warn_of_unrecorded_origins(ctx, answer.value().error());
-    else if (!ctx.take_reply(std::move(answer), reply, code))
-      return code;
+    else
+      reply = COPPICE_TRY(ctx.take_reply(std::move(answer)));
   }
   ctx.out << (order.prints_json ? summary.json : summary.text);
   if (order.is_diff)
@@ -427,7 +334,7 @@ exit_code apply_all(context& ctx, apply_input order) {
   for (auto& x : reply.change_flows().warnings())
     if (std::ranges::count(order.warnings, x) == 0)
       ctx.complain("warning: " + x);
-  return code;
+  return exit_code::success;
 }
 
 /// Adds the names in a file, which must be unique across files.
@@ -459,9 +366,8 @@ std::set<std::string> flows_elsewhere(const proto::DefinitionCommand& all) {
 exit_code report_valid_definitions(context& ctx, apply_input order) {
   auto& all = order.all;
   // A missing input is only a warning: a build may create it before the apply.
-  local_inputs inputs;
-  if (auto fault = scan_inputs(order, inputs); !fault.empty())
-    order.warnings.push_back(fault);
+  if (auto okay = scan_inputs(order); !okay)
+    order.warnings.push_back(okay.error().message);
   if (!warn_of(ctx, order.warnings, order.is_strict))
     return exit_code::usage;
   for (auto& x : all.put())
@@ -479,11 +385,9 @@ exit_code report_valid_definitions(context& ctx, apply_input order) {
 }
 
 result<action> prepare_apply(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1'000,
-                               "the file (- is the standard"
-                               " input)");
-      !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1'000,
+                           "the file (- is the standard"
+                           " input)"));
   apply_input order;
   order.is_strict = args.has("strict");
   order.is_diff = args.has("diff");
@@ -504,10 +408,9 @@ result<action> prepare_apply(const arguments& args) {
   auto& flows = order.flow_files;
   auto& others = order.other_files;
   for (auto& file : args.words) {
-    auto found = read_definitions(file);
-    if (!found)
-      return found.error();
-    auto& change = found.value().change;
+    auto found = COPPICE_TRY(parse_definitions(file));
+    COPPICE_TRY(order.local.read(found));
+    auto& change = found.change;
     for (auto& okay : {add_names(change.put(), file, flows),
                        add_names(change.put_triggers(), file, others),
                        add_names(change.put_calendars(), file, others)})
@@ -519,9 +422,8 @@ result<action> prepare_apply(const arguments& args) {
         "--prune works only with files, not with standard input or a pipe");
     order.origins.add(file, id, change);
     order.all.MergeFrom(change);
-    std::ranges::move(found.value().warnings,
-                      std::back_inserter(order.warnings));
-    order.files.push_back(std::move(found.value()));
+    std::ranges::move(found.warnings, std::back_inserter(order.warnings));
+    order.files.push_back(std::move(found));
   }
   std::ranges::move(trigger_circles{order.all}.warnings(),
                     std::back_inserter(order.warnings));

@@ -46,27 +46,24 @@ public:
   }
 
   exit_code run() {
-    if (!read_flows() || !read_trigger() || !read_schedule()
-        || !read_date_range())
-      return code_;
+    COPPICE_TRY(read_flows());
+    COPPICE_TRY(read_trigger());
+    COPPICE_TRY(read_schedule());
+    COPPICE_TRY(read_date_range());
     backfill_plan plan{followed_, times_, request_,
                        [this](auto& name) { return find_flow(name); }};
-    if (!read_runs(plan))
-      return code_;
+    COPPICE_TRY(read_runs(plan));
     if (options_.cancel)
       return cancel_backfill(ctx_, plan, options_.json);
-    if (!announce(plan))
-      return code_;
+    COPPICE_TRY(announce(plan));
     return run_backfill(ctx_, plan,
-                        {flow_, options_.parallel, options_.again && is_older_,
-                         cancel_command_line()});
+                        {flow_, options_.parallel, cancel_command_line()});
   }
 
 private:
-  bool fail(exit_code code, const std::string& why) {
+  exit_code fail(exit_code code, const std::string& why) {
     ctx_.complain(why);
-    code_ = code;
-    return false;
+    return code;
   }
 
   std::string cancel_command_line() const {
@@ -87,27 +84,24 @@ private:
     return nullptr;
   }
 
-  bool read_flows() {
+  cli_result<> read_flows() {
     proto::Request request;
     request.mutable_flows()->add_names(flow_);
-    proto::Reply reply;
-    if (!ctx_.ask(std::move(request), reply, code_))
-      return false;
+    auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
     flows_ = std::move(*reply.mutable_flows());
-    return find_flow(flow_) != nullptr
-           || fail(exit_code::refused, "there is no flow " + quote(flow_)
-                                         + "; 'coppice flow list' lists them");
+    if (find_flow(flow_) == nullptr)
+      return fail(exit_code::refused, "there is no flow " + quote(flow_)
+                                        + "; 'coppice flow list' liststhem");
+    return ok();
   }
 
-  bool read_trigger() {
+  cli_result<> read_trigger() {
     std::vector<proto::Trigger> starters;
     std::string after;
     do {
       proto::Request request;
       request.mutable_triggers()->set_after(after);
-      proto::Reply reply;
-      if (!ctx_.ask(std::move(request), reply, code_))
-        return false;
+      auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
       for (auto& x : reply.triggers().triggers())
         if (auto trigger = trigger_in(x.definition()); trigger.flow() == flow_)
           starters.push_back(std::move(trigger));
@@ -117,23 +111,22 @@ private:
     if (!chosen)
       return fail(exit_code::usage, chosen.error().message);
     followed_ = std::move(chosen.value());
-    return true;
+    return ok();
   }
 
-  bool read_schedule() {
+  cli_result<> read_schedule() {
     auto& trigger = followed_.trigger;
     proto::TriggersReply calendars;
-    if (!trigger.schedule().except().empty()
-        && !ask_trigger(ctx_, trigger.name(), calendars, code_))
-      return false;
+    if (!trigger.schedule().except().empty())
+      calendars = COPPICE_TRY(ask_trigger(ctx_, trigger.name()));
     auto times = schedule_in(calendars, trigger.schedule());
     if (!times)
       return fail(exit_code::refused, times.error().message);
     times_ = std::move(times.value());
-    return true;
+    return ok();
   }
 
-  bool read_date_range() {
+  cli_result<> read_date_range() {
     auto& zone = times_.zone();
     auto begin = zone.parse(options_.from, rounding::up);
     auto end = zone.parse(options_.to, rounding::down);
@@ -153,40 +146,21 @@ private:
       ctx_.complain("times in the future are skipped");
     request_ = {options_.start.parameters(), begin.value(),
                 std::min(last, now_ms() / 1'000), options_.again};
-    return true;
+    return ok();
   }
 
-  bool read_runs(backfill_plan& plan) {
+  cli_result<> read_runs(backfill_plan& plan) {
     for (auto& keys : plan.key_ranges()) {
-      std::optional<std::vector<keyed_run>> runs;
-      if (!fetch_keyed_runs(ctx_, flow_, keys, runs, code_))
-        return false;
-      if (!runs)
-        return accept_older_cluster();
-      for (auto& x : *runs)
+      auto runs = COPPICE_TRY(fetch_keyed_runs(ctx_, flow_, keys));
+      for (auto& x : runs)
         if (auto okay = plan.add(x); !okay)
           return fail(exit_code::refused, okay.error().message);
     }
-    return true;
-  }
-
-  /// Warns of the limits of backfills on older managers. Returns false if they
-  /// cannot run this one.
-  bool accept_older_cluster() {
-    is_older_ = true;
-    if (followed_.trigger.name() != flow_)
-      return fail(exit_code::refused,
-                  "the cluster cannot backfill for the trigger "
-                    + quote(followed_.trigger.name())
-                    + " yet; upgrade its managers first");
-    ctx_.complain(
-      "until the managers are upgraded, a time is skipped only if an earlier "
-      "run has exactly that time, and parameters are not compared");
-    return true;
+    return ok();
   }
 
   /// Prints how many runs will start, and which trigger's schedule they follow.
-  bool announce(const backfill_plan& plan) {
+  cli_result<> announce(const backfill_plan& plan) {
     if (auto start = plan.start(request_.first); !start)
       return fail(exit_code::refused, start.error().message);
     size_t fresh = 0;
@@ -211,7 +185,7 @@ private:
       ctx_.complain("nodes start " + name
                     + " themselves; the backfill ignores their runs, and "
                       "starts one run per scheduled time, on any node");
-    return true;
+    return ok();
   }
 
   context& ctx_;
@@ -229,11 +203,6 @@ private:
   schedule times_;
 
   backfill_request request_;
-
-  /// The cluster is too old to list runs by their idempotency keys.
-  bool is_older_ = false;
-
-  exit_code code_ = exit_code::success;
 };
 
 } // namespace
@@ -253,19 +222,16 @@ result<> read_parameters(const arguments& args, proto::StartFlowRequest& out) {
 result<action> prepare_backfill(const arguments& args) {
   backfill_options options;
   options.start.set_name(args.words[1]);
-  if (auto okay = read_parameters(args, options.start); !okay)
-    return okay.error();
+  COPPICE_TRY(read_parameters(args, options.start));
   for (auto* option : {"from", "to"})
     if (!args.has(option))
       return usage_error(std::string{"--"} + option
                          + " is missing: a day, such as 2026-11-20");
-  auto parallel = args.number("parallel", 1, 1, 1'000);
-  if (!parallel)
-    return parallel.error();
+  auto parallel = COPPICE_TRY(args.number("parallel", 1, 1, 1'000));
   options.trigger = args.text("trigger");
   options.from = args.text("from");
   options.to = args.text("to");
-  options.parallel = static_cast<size_t>(parallel.value());
+  options.parallel = static_cast<size_t>(parallel);
   options.again = args.has("again");
   options.cancel = args.has("cancel");
   options.json = args.has("json");

@@ -8,7 +8,6 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/access/trust_concerns.hpp"
-#include "runtime/spec/idempotency_key.hpp"
 #include "runtime/task/task_state.hpp"
 
 #include <algorithm>
@@ -41,16 +40,17 @@ public:
 
   exit_code run() {
     const deferred_ctrl_c ctrl_c{"\n"};
-    auto okay = true;
+    cli_result<> okay = ok();
     plan_.for_each_step([&](backfill_step x) {
-      okay = !deferred_ctrl_c::was_pressed() && take(std::move(x))
-             && wait_for(options_.parallel - 1);
-      return okay;
+      okay = take_and_wait(std::move(x));
+      return okay.has_value();
     });
-    if (okay && wait_for(0))
+    if (okay)
+      okay = wait_for(0);
+    if (okay)
       return print_totals();
     report_open_runs();
-    return code_;
+    return okay.error();
   }
 
 private:
@@ -62,35 +62,44 @@ private:
     bool is_earlier = false;
   };
 
+  /// Takes a step, and waits until another run may start.
+  cli_result<> take_and_wait(backfill_step x) {
+    COPPICE_TRY(check_interrupt());
+    COPPICE_TRY(take(std::move(x)));
+    return wait_for(options_.parallel - 1);
+  }
+
+  /// After Ctrl-C the backfill ends early, but without an error.
+  static cli_result<> check_interrupt() {
+    if (deferred_ctrl_c::was_pressed())
+      return exit_code::success;
+    return ok();
+  }
+
   /// Starts the run for a step, or tracks the run that already exists for it.
-  bool take(backfill_step x) {
+  cli_result<> take(backfill_step x) {
     if (x.earlier)
       return adopt(x.due, *x.earlier);
     auto start = plan_.start(x.due);
     if (!start)
       return refuse(start.error());
-    if (options_.has_random_keys)
-      start.value().set_idempotency_key(make_idempotency_key());
     keyed_run run;
     run.set_key(start.value().idempotency_key());
     proto::Request request;
     *request.mutable_start_flow() = std::move(start.value());
-    proto::SubmitReply::Item item;
-    if (!start_task(ctx_, std::move(request), item, code_))
-      return false;
+    auto item = COPPICE_TRY(start_task(ctx_, std::move(request)));
     run.set_id(item.id());
     if (!item.duplicate()) {
       open_[item.id()] = {x.due, std::move(run), false};
-      return true;
+      return ok();
     }
     // The trigger or another backfill started this run after the plan was made.
-    if (!look_up(run))
-      return false;
+    COPPICE_TRY(look_up(run));
     auto earlier = plan_.compare(run, x.due);
     return earlier ? adopt(x.due, earlier.value()) : refuse(earlier.error());
   }
 
-  bool adopt(int64_t due, const earlier_run& x) {
+  cli_result<> adopt(int64_t due, const earlier_run& x) {
     tracked_run tracked{due, x.run, true};
     if (!x.other_parameter.empty()) {
       print(tracked,
@@ -101,58 +110,52 @@ private:
     } else {
       open_[x.run.id()] = std::move(tracked);
     }
-    return true;
+    return ok();
   }
 
   /// Updates *x* with the run that the cluster has under its idempotency key,
   /// if any.
-  bool look_up(keyed_run& x) {
+  cli_result<> look_up(keyed_run& x) {
     proto::KeyRange keys;
     keys.set_first(x.key());
     keys.set_end(x.key() + ' ');
-    std::optional<std::vector<keyed_run>> found;
-    if (!fetch_keyed_runs(ctx_, options_.flow, std::move(keys), found, code_))
-      return false;
-    if (found && !found->empty())
-      x = std::move(found->front());
-    return true;
+    auto found
+      = COPPICE_TRY(fetch_keyed_runs(ctx_, options_.flow, std::move(keys)));
+    if (!found.empty())
+      x = std::move(found.front());
+    return ok();
   }
 
   /// Waits until at most *max_open* runs are in progress.
-  bool wait_for(size_t max_open) {
+  cli_result<> wait_for(size_t max_open) {
     for (uint32_t wait_ms = 0; open_.size() > max_open;
          wait_ms = run_poll_interval_ms) {
-      if (deferred_ctrl_c::was_pressed())
-        return false;
+      COPPICE_TRY(check_interrupt());
       proto::Request request;
       request.mutable_get()->set_wait_ms(wait_ms);
       for (auto& [id, what] : open_)
         request.mutable_get()->add_ids(id);
       auto ids = request.get().ids();
-      proto::Reply reply;
-      if (!ctx_.ask(std::move(request), reply, code_))
-        return false;
+      auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
       for (auto i = 0; i < std::min(ids.size(), reply.get().items_size()); ++i)
-        if (!update(ids[i], reply.get().items(i)))
-          return false;
+        COPPICE_TRY(update(ids[i], reply.get().items(i)));
     }
-    return true;
+    return ok();
   }
 
-  bool update(const std::string& id, const proto::GetReply::Item& x) {
+  cli_result<> update(const std::string& id, const proto::GetReply::Item& x) {
     auto& run = open_[id].run;
     if (x.has_error()) {
       // The run was removed from the history since the last poll.
       run.clear_summary();
       run.set_forgotten(true);
-      if (!look_up(run))
-        return false;
+      COPPICE_TRY(look_up(run));
     } else {
       run.mutable_summary()->set_state(x.task().state());
     }
     if (is_settled_run(run))
       settle(open_.extract(id).mapped());
-    return true;
+    return ok();
   }
 
   /// Prints and counts the outcome of a finished run.
@@ -189,10 +192,9 @@ private:
     ctx_.complain("to cancel them: " + options_.cancel_command);
   }
 
-  bool refuse(const error& why) {
+  exit_code refuse(const error& why) {
     ctx_.complain(why.message);
-    code_ = exit_code::refused;
-    return false;
+    return exit_code::refused;
   }
 
   exit_code print_totals() {
@@ -234,33 +236,23 @@ private:
 
   /// Runs with an unknown outcome; also counted in `ran_before_` or `failed_`.
   size_t unknown_ = 0;
-
-  exit_code code_ = exit_code::success;
 };
 
 } // namespace
 
-bool fetch_keyed_runs(context& ctx, const std::string& flow,
-                      proto::KeyRange keys,
-                      std::optional<std::vector<keyed_run>>& out,
-                      exit_code& code) {
-  out.emplace();
+cli_result<std::vector<keyed_run>>
+fetch_keyed_runs(context& ctx, const std::string& flow, proto::KeyRange keys) {
+  std::vector<keyed_run> out;
   while (!keys.first().empty()) {
     proto::Request request;
     request.mutable_list()->set_product(product_of_flow(flow));
     *request.mutable_list()->mutable_keys() = keys;
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return false;
-    if (!reply.list().has_keyed()) {
-      out.reset();
-      break;
-    }
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     auto& page = reply.list().keyed();
-    out->insert(out->end(), page.runs().begin(), page.runs().end());
+    out.insert(out.end(), page.runs().begin(), page.runs().end());
     keys.set_first(page.next());
   }
-  return true;
+  return out;
 }
 
 exit_code cancel_backfill(context& ctx, const backfill_plan& plan, bool json) {

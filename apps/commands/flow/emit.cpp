@@ -7,7 +7,7 @@
 #include "apps/render/text.hpp"
 #include "config/definitions/user_input.hpp"
 #include "runtime/event/event_data.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 
 namespace po = boost::program_options;
 
@@ -30,13 +30,18 @@ exit_code emit(context& ctx, const proto::EmitRequest& what, bool json) {
   x = what;
   if (x.data() == "-") {
     // More than an event may have: UTF-16 shrinks when it is decoded.
-    auto text = read_user_input("-", size_t{1} << 20);
-    if (!text) {
-      ctx.complain(text.error().message
+    auto bytes = read_user_bytes("-", size_t{1} << 20);
+    if (!bytes) {
+      ctx.complain(bytes.error().message
                    + "; the data of an event is limited to 16 KiB");
       return exit_code::usage;
     }
-    x.set_data(decode_text(text.value()));
+    auto text = read_user_text(std::move(bytes.value()), "the standard input");
+    if (!text) {
+      ctx.complain(text.error().message);
+      return exit_code::usage;
+    }
+    x.set_data(std::move(text.value()));
   }
   auto okay = x.data().empty() ? ok() : check_event_data(x.data());
   if (!okay) {
@@ -45,21 +50,17 @@ exit_code emit(context& ctx, const proto::EmitRequest& what, bool json) {
   }
   if (x.idempotency_key().empty())
     x.set_idempotency_key(make_idempotency_key());
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   if (json)
     ctx.out << to_json(reply.emit()) << '\n';
   if (!reply.emit().awaited())
     ctx.err << "coppice: no trigger waits for " << printable(what.name())
             << ", or accepts it from you\n";
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_emit(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "the name of the event"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "the name of the event"));
   proto::EmitRequest x;
   x.set_name(args.words[0]);
   x.set_data(args.text("data"));

@@ -4,16 +4,14 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
 #include "apps/commands/flow/backfill.hpp"
-#include "apps/commands/task/watch.hpp"
+#include "apps/commands/flow/start.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render_flow.hpp"
 #include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/flow/flow_start.hpp"
-#include "runtime/text/utf8.hpp"
 #include "runtime/trigger/definition_review.hpp"
 
-#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -31,7 +29,8 @@ void declare_flow(po::options_description& x) {
     "existing run")("wait,w", "start: show progress until the run has ended")(
     "limit", text_value("N"), "history: at most N runs (default 20)")(
     "from", text_value("DAY"), "backfill: first day, e.g. 2026-11-20")(
-    "to", text_value("DAY"),
+    "to", text_value("DIR|DAY"),
+    "start --follow: folder for the results (default: the current one); "
     "backfill: last day")("parallel", text_value("N"),
                           "backfill: number of runs at a time (default 1)")(
     "trigger", text_value("NAME"),
@@ -39,6 +38,7 @@ void declare_flow(po::options_description& x) {
     "again", "backfill: also repeat times that have already run")(
     "cancel", "backfill: cancel the unfinished runs of these days instead")(
     "json", "print one JSON object per line");
+  declare_start_options(x);
 }
 
 // -- reading ------------------------------------------------------------------
@@ -46,25 +46,19 @@ void declare_flow(po::options_description& x) {
 exit_code list_flows(context& ctx, bool json) {
   proto::Request request;
   request.mutable_flows();
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   if (json)
     for (auto& x : reply.flows().flows())
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_flows(reply.flows(), now_ms());
-  return code;
+  return exit_code::success;
 }
 
 exit_code show_flow(context& ctx, const std::string& flow, bool json) {
   proto::Request request;
   request.mutable_flows()->add_names(flow);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& x : reply.flows().flows()) {
     if (x.definition().flow().name() != flow)
       break; // A flow that it runs.
@@ -80,7 +74,7 @@ exit_code show_flow(context& ctx, const std::string& flow, bool json) {
     };
     for (auto& text : warnings_of_stored(x.definition().flow(), find))
       ctx.complain("warning: " + text);
-    return code;
+    return exit_code::success;
   }
   ctx.complain("there is no flow " + quote(flow)
                + "; 'coppice flow list' lists them");
@@ -91,10 +85,7 @@ exit_code show_run(context& ctx, const std::string& run, bool json) {
   proto::Request request;
   request.mutable_get()->add_ids(run);
   request.mutable_get()->set_full(true);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   // Without an item there is no such run.
   auto found = reply.get().items().empty() ? proto::GetReply::Item{}
                                            : reply.get().items(0);
@@ -106,17 +97,15 @@ exit_code show_run(context& ctx, const std::string& run, bool json) {
                                    : "task " + run + " is not a run of a flow");
     return exit_code::refused;
   }
-  std::vector<proto::Task> jobs;
-  if (!list_parts(ctx, run, jobs, code))
-    return code;
+  auto jobs = COPPICE_TRY(list_parts(ctx, run));
   if (!json) {
     ctx.out << render_run(found.task(), jobs, now_ms());
-    return code;
+    return exit_code::success;
   }
   ctx.out << to_json(found.task()) << "\n";
   for (auto& x : jobs)
     ctx.out << to_json(x) << "\n";
-  return code;
+  return exit_code::success;
 }
 
 /// Warns of a name that may be misspelt. It is no error: a flow may be removed.
@@ -138,13 +127,10 @@ exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
   what.set_flow(flow);
   what.set_newest_first(true);
   what.set_limit(static_cast<uint32_t>(limit));
-  auto code = exit_code::success;
   do {
     proto::Request request;
     *request.mutable_list() = what;
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     for (auto& x : reply.list().tasks())
       if (runs.size() < limit)
         runs.push_back(x);
@@ -158,35 +144,19 @@ exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_runs(runs, now_ms());
-  return code;
+  return exit_code::success;
 }
 
 // -- changes ------------------------------------------------------------------
-
-exit_code start_run(context& ctx, const proto::StartFlowRequest& what,
-                    bool wait, bool json) {
-  proto::Request request;
-  *request.mutable_start_flow() = what;
-  proto::SubmitReply::Item item;
-  auto code = exit_code::success;
-  if (!start_task(ctx, std::move(request), item, code))
-    return code;
-  ctx.out << (json ? to_json(item) : item.id()) << std::endl;
-  // Programs only want to read the id.
-  return wait ? watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen) : code;
-}
 
 exit_code remove_flows(context& ctx, const std::vector<std::string>& flows) {
   proto::Request request;
   auto& change = *request.mutable_change_flows()->mutable_change();
   change.mutable_remove()->Add(flows.begin(), flows.end());
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& x : flows)
     ctx.out << printable(x) << " is removed; its runs continue\n";
-  return code;
+  return exit_code::success;
 }
 
 exit_code skip_jobs(context& ctx, const std::string& run,
@@ -196,10 +166,7 @@ exit_code skip_jobs(context& ctx, const std::string& run,
   retry.add_ids(run);
   retry.mutable_jobs()->Add(jobs.begin(), jobs.end());
   retry.set_how(proto::LEAVE_OUT);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& item : reply.retry().items())
     if (item.has_error()) {
       ctx.complain(item.error().message());
@@ -207,38 +174,21 @@ exit_code skip_jobs(context& ctx, const std::string& run,
     }
   ctx.out << run << " continues without "
           << (jobs.size() == 1 ? printable(jobs[0]) : "these jobs") << "\n";
-  return code;
+  return exit_code::success;
 }
 
 // -- arguments ----------------------------------------------------------------
 
-result<action> prepare_start(const arguments& args) {
-  proto::StartFlowRequest what;
-  what.set_name(args.words[1]);
-  if (auto okay = read_parameters(args, what); !okay)
-    return okay.error();
-  if (!is_valid_utf8(args.text("key")))
-    return usage_error("--key: " + quote(args.text("key"))
-                       + " is not valid UTF-8");
-  what.set_idempotency_key(args.has("key") ? args.text("key")
-                                           : make_idempotency_key());
-  return action{[what, wait = args.has("wait"), json = args.has("json")](
-                  context& ctx) { return start_run(ctx, what, wait, json); }};
-}
-
 result<action> prepare_runs(const arguments& args) {
-  auto limit = args.number("limit", 20, 1, 1'000);
-  if (!limit)
-    return limit.error();
-  return action{[flow = args.words[1], n = static_cast<size_t>(limit.value()),
+  auto limit = COPPICE_TRY(args.number("limit", 20, 1, 1'000));
+  return action{[flow = args.words[1], n = static_cast<size_t>(limit),
                  json = args.has("json")](context& ctx) {
     return list_runs(ctx, flow, n, json);
   }};
 }
 
 result<action> prepare_skip(const arguments& args) {
-  if (auto okay = expect_task_id(args.words[1]); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_task_id(args.words[1]));
   if (args.words.size() < 3)
     return usage_error("the name of the job is missing");
   std::vector<std::string> jobs{args.words.begin() + 2, args.words.end()};
@@ -250,8 +200,7 @@ result<action> prepare_skip(const arguments& args) {
 result<action> prepare_run_status(const arguments& args) {
   auto ids = args;
   ids.words.erase(ids.words.begin());
-  if (auto okay = task_ids(ids, 1); !okay)
-    return okay.error();
+  COPPICE_TRY(task_ids(ids, 1));
   return with_tasks(ids.words,
                     [json = args.has("json")](context& ctx, auto& found) {
                       return show_run(ctx, found.front(), json);
@@ -259,12 +208,13 @@ result<action> prepare_run_status(const arguments& args) {
 }
 
 result<action> prepare_flow(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1'000, "the action"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1'000, "the action"));
   auto& verb = args.words[0];
   auto json = args.has("json");
   if (args.has("cancel") && verb != "backfill")
     return usage_error("--cancel is for 'flow backfill'; use 'coppice cancel'");
+  if (verb != "start")
+    COPPICE_TRY(expect_no_start_options(args));
   if (verb == "list" && args.words.size() == 1)
     return action{[json](context& ctx) { return list_flows(ctx, json); }};
   /// Arguments of each verb, and how many of them.
@@ -282,7 +232,7 @@ result<action> prepare_flow(const arguments& args) {
           return show_flow(ctx, flow, json);
         }};
       }}},
-    {"start", {"the name of the flow", 1, prepare_start}},
+    {"start", {"the name or the file of the flow", 1, prepare_start}},
     {"status", {"the id of the run", 1, prepare_run_status}},
     {"history", {"the name of the flow", 1, prepare_runs}},
     {"backfill", {"the name of the flow", 1, prepare_backfill}},
@@ -302,9 +252,7 @@ result<action> prepare_flow(const arguments& args) {
                        + " is not list, show, start, status,"
                          " history, backfill, skip or remove");
   auto& x = found->second;
-  if (auto okay = expect_words(args, x.most == 0 ? 1 : 2, 1 + x.most, x.what);
-      !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, x.most == 0 ? 1 : 2, 1 + x.most, x.what));
   return x.prepare(args);
 }
 
@@ -313,18 +261,23 @@ result<action> prepare_flow(const arguments& args) {
 const command flow_command_info{
   .name = "flow",
   .brief = "start flows and follow their runs",
-  .synopsis = "[options] list | show NAME | start NAME | status RUN | "
+  .synopsis = "[options] list | show NAME | start NAME|FILE | status RUN | "
               "history NAME | backfill NAME | skip RUN JOB... | remove NAME...",
   .text
   = "A flow is a workflow of jobs, defined with 'coppice apply'. Each run of\n"
     "a flow is a task: 'cancel', 'pause', 'resume', 'retry', 'watch' and\n"
     "'explain' take its id, or RUN/JOB for one of its jobs.\n"
     "\n"
+    "'start' also takes a TOML file, which it does not store. With --follow,\n"
+    "it exits with 0 if the run succeeded, or 1 if not. Ctrl-C stops\n"
+    "following, not the run.\n"
+    "\n"
     "'skip' treats failed or unstarted jobs as succeeded, so that the run can\n"
     "continue. 'backfill' starts a run for each time that the flow's trigger\n"
     "was due in a range of days, except times that have already run.\n"
     "\n"
     "Example: coppice flow start bank/nightly -p day=2026-11-20 --wait\n"
+    "         coppice flow start pipe.toml --table batch2.csv -f --to results\n"
     "         coppice flow status bank/nightly\n",
   .declare = declare_flow,
   .prepare = prepare_flow,

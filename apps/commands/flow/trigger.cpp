@@ -8,7 +8,7 @@
 #include "apps/render/json.hpp"
 #include "apps/render/render_trigger.hpp"
 #include "apps/render/text.hpp"
-#include "planning/format_needs.hpp"
+#include "runtime/text/strings.hpp"
 #include "runtime/trigger/definition_review.hpp"
 #include "runtime/trigger/firing.hpp"
 
@@ -48,13 +48,10 @@ void declare_trigger(po::options_description& x) {
 
 exit_code list_triggers(context& ctx, bool json) {
   proto::TriggersReply all;
-  auto code = exit_code::success;
   do {
     proto::Request request;
     request.mutable_triggers()->set_after(all.next());
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     all.clear_next();
     all.MergeFrom(reply.triggers());
   } while (!all.next().empty());
@@ -63,14 +60,11 @@ exit_code list_triggers(context& ctx, bool json) {
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_triggers(all, now_ms());
-  return code;
+  return exit_code::success;
 }
 
 exit_code show_trigger(context& ctx, const std::string& trigger, bool json) {
-  proto::TriggersReply found;
-  auto code = exit_code::success;
-  if (!ask_trigger(ctx, trigger, found, code))
-    return code;
+  auto found = COPPICE_TRY(ask_trigger(ctx, trigger));
   for (auto& x : found.triggers()) {
     ctx.out << (json ? to_json(x) + "\n" : render_trigger(x, now_ms()));
     for (auto& text : warnings_of_stored(trigger_in(x.definition())))
@@ -79,27 +73,25 @@ exit_code show_trigger(context& ctx, const std::string& trigger, bool json) {
   if (found.triggers().empty())
     for (auto& x : found.calendars())
       ctx.out << to_json(x) << "\n";
-  return code;
+  return exit_code::success;
 }
 
 exit_code fire(context& ctx, const std::string& trigger, bool wait, bool json) {
   proto::Request request;
   request.mutable_fire()->set_name(trigger);
   request.mutable_fire()->set_idempotency_key(make_idempotency_key());
-  proto::SubmitReply::Item item;
-  auto code = exit_code::success;
-  if (!start_task(ctx, std::move(request), item, code))
-    return code;
+  auto item = COPPICE_TRY(start_task(ctx, std::move(request)));
   if (item.id().empty()) {
     ctx.out << (json
                   ? to_json(item)
                   : "the trigger's nodes will run it: 'coppice trigger history "
                       + printable(trigger) + "' shows the outcome")
             << std::endl;
-    return code;
+    return exit_code::success;
   }
   ctx.out << (json ? to_json(item) : item.id()) << std::endl;
-  return wait ? watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen) : code;
+  return wait ? watch_tasks(ctx, {item.id()}, ctx.err, ctx.err_screen)
+              : exit_code::success;
 }
 
 exit_code show_history(context& ctx, const std::string& trigger, uint32_t limit,
@@ -107,34 +99,26 @@ exit_code show_history(context& ctx, const std::string& trigger, uint32_t limit,
   proto::Request request;
   request.mutable_firings()->set_name(trigger);
   request.mutable_firings()->set_limit(limit);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   if (json)
     for (auto& x : reply.firings().firings())
       ctx.out << to_json(x) << "\n";
   else
     ctx.out << render_firings(reply.firings(), now_ms());
-  return code;
+  return exit_code::success;
 }
 
 exit_code change(context& ctx, proto::DefinitionCommand x, const names& of,
                  const char* said) {
-  auto code = exit_code::success;
   auto discards = x.discard_size() > 0;
-  if (discards && !ctx.expect_format(format_needed_by(x), code))
-    return code;
   proto::Request request;
   *request.mutable_change_flows()->mutable_change() = std::move(x);
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& y : of)
     ctx.out << printable(y) << said << "\n";
   if (auto count = reply.change_flows().discarded(); discards)
     ctx.out << count << (count == 1 ? " event" : " events") << " discarded\n";
-  return code;
+  return exit_code::success;
 }
 
 // -- arguments ----------------------------------------------------------------
@@ -160,10 +144,8 @@ prepare_change(const arguments& args, const char* said, Add add) {
 }
 
 result<action> prepare_firings(const arguments& args) {
-  auto limit = args.number("limit", 20, 1, 1'000);
-  if (!limit)
-    return limit.error();
-  return action{[of = args.words[1], n = static_cast<uint32_t>(limit.value()),
+  auto limit = COPPICE_TRY(args.number("limit", 20, 1, 1'000));
+  return action{[of = args.words[1], n = static_cast<uint32_t>(limit),
                  json = args.has("json")](context& ctx) {
     return show_history(ctx, of, n, json);
   }};
@@ -230,19 +212,14 @@ const std::map<std::string, rule>& verbs() {
 }
 
 result<action> prepare_trigger(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1 + most_names, "the action"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1 + most_names, "the action"));
   auto found = verbs().find(args.words[0]);
   if (found == verbs().end()) {
-    std::string known;
-    for (auto& [verb, unused] : verbs())
-      known += (known.empty() ? "" : ", ") + verb;
+    auto known = join(verbs(), ", ", [](auto& x) { return x.first; });
     return usage_error(quote(args.words[0]) + " is not one of " + known);
   }
   auto& x = found->second;
-  if (auto okay = expect_words(args, x.most == 0 ? 1 : 2, 1 + x.most, x.what);
-      !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, x.most == 0 ? 1 : 2, 1 + x.most, x.what));
   return x.prepare(args);
 }
 

@@ -69,18 +69,13 @@ result<crontab_options> read_options(const arguments& args) {
 } // namespace
 
 result<action> prepare_import(const arguments& args) {
-  auto options = read_options(args);
-  if (!options)
-    return options.error();
+  auto options = COPPICE_TRY(read_options(args));
   auto& file = args.words[1];
-  auto text = read_user_input(file, max_crontab_bytes);
-  if (!text)
-    return text.error();
+  auto text = COPPICE_TRY(read_user_input(file, max_crontab_bytes));
   std::error_code failed;
-  options.value().file = file == "-"
-                           ? "(input)"
-                           : std::filesystem::absolute(file, failed).string();
-  auto made = import_crontab(text.value(), options.value());
+  options.file = file == "-" ? "(input)"
+                             : std::filesystem::absolute(file, failed).string();
+  auto made = import_crontab(text, options);
   if (!made)
     return usage_error(made.error().message);
   return action{[x = std::move(made.value())](context& ctx) {

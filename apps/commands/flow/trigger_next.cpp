@@ -74,10 +74,7 @@ exit_code show_times(context& ctx, const schedule& x, int64_t delay,
 
 exit_code show_next_of(context& ctx, const std::string& name,
                        const next_times& how) {
-  proto::TriggersReply found;
-  auto code = exit_code::success;
-  if (!ask_trigger(ctx, name, found, code))
-    return code;
+  auto found = COPPICE_TRY(ask_trigger(ctx, name));
   auto trigger = trigger_in(found.triggers(0).definition());
   auto times = schedule_in(found, trigger.schedule());
   if (!times) {
@@ -87,7 +84,7 @@ exit_code show_next_of(context& ctx, const std::string& name,
   if (!times.value().next(0) && !how.json) {
     ctx.out << "when it happens: "
             << printable(schedule_text(trigger.schedule())) << "\n";
-    return code;
+    return exit_code::success;
   }
   if (found.triggers(0).definition().paused())
     ctx.err << "coppice: " << printable(name)
@@ -97,27 +94,22 @@ exit_code show_next_of(context& ctx, const std::string& name,
 
 } // namespace
 
-bool ask_trigger(context& ctx, const std::string& name,
-                 proto::TriggersReply& out, exit_code& code) {
+cli_result<proto::TriggersReply> ask_trigger(context& ctx,
+                                             const std::string& name) {
   proto::Request request;
   request.mutable_triggers()->add_names(name);
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, code))
-    return false;
-  out = std::move(*reply.mutable_triggers());
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
+  auto& out = *reply.mutable_triggers();
   if (out.triggers_size() + out.calendars_size() > 0)
-    return true;
+    return std::move(out);
   ctx.complain("there is no trigger " + quote(name)
                + "; 'coppice trigger list' lists them");
-  code = exit_code::refused;
-  return false;
+  return exit_code::refused;
 }
 
 result<action> prepare_next(const arguments& args) {
-  auto count = args.number("count", 5, 1, 10'000);
-  if (!count)
-    return count.error();
-  next_times how{args.text("zone"), args.text("after"), count.value(),
+  auto count = COPPICE_TRY(args.number("count", 5, 1, 10'000));
+  next_times how{args.text("zone"), args.text("after"), count,
                  args.has("json")};
   // An unquoted cron expression arrives as one word per field.
   std::string text;

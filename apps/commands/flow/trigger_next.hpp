@@ -14,8 +14,7 @@ result<action> prepare_next(const arguments& args);
 
 /// Looks up a trigger or a calendar by name, and reports an error if there is
 /// none.
-/// @returns Whether it exists; if not, *code* is set.
-bool ask_trigger(context& ctx, const std::string& name,
-                 proto::TriggersReply& out, exit_code& code);
+cli_result<proto::TriggersReply> ask_trigger(context& ctx,
+                                             const std::string& name);
 
 } // namespace coppice

@@ -1,13 +1,14 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/worker/kinds/checkpoint_file.hpp"
-#include "actors/worker/kinds/small_file.hpp"
 #include "apps/cli/command_list.hpp"
 #include "apps/commands/script/progress_line.hpp"
 #include "apps/commands/script/snapshot.hpp"
 #include "apps/render/text.hpp"
+#include "files/folder_snapshot.hpp"
 #include "runtime/task/task_context.hpp"
+#include "worker/folders/checkpoint_file.hpp"
+#include "worker/folders/small_file.hpp"
 
 #include <unistd.h>
 
@@ -57,18 +58,17 @@ result<fs::path> write_copy(const fs::path& folder, std::string_view bytes) {
 /// Copies *file*, because the node reads a checkpoint some time later, while
 /// the script may write to the file at any time.
 result<fs::path> copy_aside(const fs::path& file) {
-  if (std::getenv(resumes_variable) != nullptr)
+  auto* folder = std::getenv(folder_variable);
+  if (folder != nullptr && !read_snapshot_rules(folder).resume().empty())
     return error{ec::invalid_argument, resumes_instead};
   auto is_large = is_large_checkpoint(file);
-  auto bytes = is_large ? std::string{} : read_checkpoint(file);
-  if (!bytes)
-    return bytes.error();
-  auto* folder = std::getenv(folder_variable);
+  auto bytes = COPPICE_TRY(is_large ? std::string{} : read_checkpoint(file));
   if (folder == nullptr || *folder == '\0')
     return error{ec::invalid_argument, "COPPICE_ATTEMPT_FOLDER is not set: "
                                        "keep the value that the node has set"};
-  return is_large ? write_snapshot(folder, file)
-                  : write_copy(folder, bytes.value());
+  if (auto* work = std::getenv(saved_folder_variable))
+    return write_folder_snapshot({folder, work}, file);
+  return is_large ? write_snapshot(folder, file) : write_copy(folder, bytes);
 }
 
 exit_code save(context& ctx, const std::string& file) {
@@ -82,6 +82,8 @@ exit_code save(context& ctx, const std::string& file) {
     return exit_code::usage;
   }
   auto path = copy.value().string();
+  if (path.empty())
+    return exit_code::success;
   if (path.find('\n') != std::string::npos) {
     ctx.complain("the path " + quote(path) + " contains a line break");
     return exit_code::usage;
@@ -90,8 +92,7 @@ exit_code save(context& ctx, const std::string& file) {
 }
 
 result<action> prepare_checkpoint(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "the file"); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "the file"));
   return action{
     [file = args.words[0]](context& ctx) { return save(ctx, file); }};
 }
@@ -103,11 +104,12 @@ const command checkpoint_command_info{
   .brief = "save a checkpoint for the next attempt",
   .synopsis = "FILE|FOLDER",
   .text
-  = "Saves a file or folder as the task's checkpoint. The data is copied\n"
-    "first, so the script can change or remove it as soon as this command\n"
-    "returns. The next attempt finds the last checkpoint at the path in\n"
-    "COPPICE_CHECKPOINT. A folder, or a file larger than 16 MiB, is kept in\n"
-    "the cluster's file store and is limited by files.max_size.\n"
+  = "Saves a file or folder as the task's checkpoint, together with the\n"
+    "working folder as it is now. The data is copied first, so the script can\n"
+    "change or remove it as soon as this command returns. The next attempt\n"
+    "starts in that working folder, and finds the file or folder at the path\n"
+    "in COPPICE_CHECKPOINT. A call saves nothing if copying the other files\n"
+    "would take more than 1 % of the task's time.\n"
     "\n"
     "Example: coppice checkpoint state.json\n",
   .declare = nullptr,

@@ -7,17 +7,19 @@
 #include "apps/render/text.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/progress/progress_tree.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstdlib>
 #include <cstring>
 #include <string_view>
+#include <thread>
 
 namespace coppice {
 
@@ -32,9 +34,8 @@ result<int> descriptor() {
     return usage_error("COPPICE_PROGRESS_FD is not set: this command is for "
                        "scripts that run as a task, see 'coppice run --help'");
   std::string_view text{value};
-  int fd = -1;
-  auto [end, code] = std::from_chars(text.begin(), text.end(), fd);
-  if (code != std::errc{} || end != text.end() || fd < 0)
+  auto fd = parse_number<int>(text).value_or(-1);
+  if (fd < 0)
     return usage_error(
       "COPPICE_PROGRESS_FD is " + quote(text)
       + ", not a file descriptor number: keep the value that the node has set");
@@ -84,6 +85,15 @@ bool write_all(int fd, std::string_view bytes) {
   return true;
 }
 
+/// Waits for about five seconds at most until the launcher has read the pipe,
+/// and so has measured the output that precedes a checkpoint.
+void await_reader(int fd) {
+  auto unread = 0;
+  for (auto i = 0; i < 5'000 && ioctl(fd, FIONREAD, &unread) == 0 && unread > 0;
+       ++i)
+    std::this_thread::sleep_for(std::chrono::milliseconds{1});
+}
+
 } // namespace
 
 std::string protocol_text(const std::vector<std::string>& words) {
@@ -98,9 +108,7 @@ std::string protocol_text(const std::vector<std::string>& words) {
 
 result<> check_protocol_line(const std::string& line) {
   progress_tree scratch;
-  auto outcome = apply_progress_line(scratch, line);
-  if (!outcome)
-    return outcome.error();
+  COPPICE_TRY(apply_progress_line(scratch, line));
   return ok();
 }
 
@@ -116,12 +124,13 @@ exit_code write_protocol_line(context& ctx, const std::string& line) {
                  + " (COPPICE_PROGRESS_FD): " + strerror(errno));
     return exit_code::usage;
   }
+  if (line.starts_with("checkpoint "))
+    await_reader(pipe ? pipe.get() : fd.value());
   return exit_code::success;
 }
 
 result<action> protocol_action(std::string line) {
-  if (auto okay = check_protocol_line(line); !okay)
-    return okay.error();
+  COPPICE_TRY(check_protocol_line(line));
   return action{[line = std::move(line)](context& ctx) {
     return write_protocol_line(ctx, line);
   }};

@@ -14,9 +14,9 @@ namespace {
 
 exit_code report_result(context& ctx, const std::string& text) {
   // Send even a result that is too large, so that the node records it as lost.
-  for (auto& line : result_protocol_lines(text))
-    if (auto code = write_protocol_line(ctx, line); code != exit_code::success)
-      return code;
+  if (auto code = write_protocol_line(ctx, result_protocol_line(text));
+      code != exit_code::success)
+    return code;
   if (text.size() <= max_result)
     return exit_code::success;
   ctx.complain("the result is lost: " + std::string{result_too_large});

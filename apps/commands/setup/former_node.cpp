@@ -7,7 +7,9 @@
 #include "apps/cli/task_pages.hpp"
 #include "apps/commands/setup/node_launch.hpp"
 #include "apps/keeper/keeper_lock.hpp"
+#include "config/node/data_folder.hpp"
 #include "config/node/state_folder.hpp"
+#include "runtime/os/command_rights.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/text/printable.hpp"
 
@@ -24,6 +26,26 @@ bool has_unfinished_tasks() {
   auto reply = own.ask(unfinished_tasks());
   return !reply || reply.value().has_error()
          || !reply.value().list().tasks().empty();
+}
+
+/// Returns whether the service's single node may have unfinished tasks,
+/// services or triggers. Starts the node, so that it can answer.
+bool has_ongoing_work(const node_site& site) {
+  if (!is_data_folder(site.data))
+    return false;
+  if (!run_to_success({"systemctl", "start", "coppice"})
+      || has_unfinished_tasks())
+    return true;
+  client own{{}};
+  proto::Request request;
+  request.mutable_services();
+  auto services = own.ask(request);
+  request.mutable_triggers();
+  auto triggers = own.ask(request);
+  return !services || !services.value().has_services()
+         || services.value().services().services_size() > 0 || !triggers
+         || !triggers.value().has_triggers()
+         || triggers.value().triggers().triggers_size() > 0;
 }
 
 std::string unused_suffix(const node_config& x) {
@@ -51,11 +73,20 @@ result<> check_former_node(const node_site& site, const node_config& next) {
       + "', then repeat the command"};
 }
 
+std::string choose_worker_user(const node_site& site, bool keeps_data) {
+  constexpr auto account = "coppice-task";
+  if (site.config && !site.is_replaceable)
+    return site.config->worker.user;
+  return site.is_service && find_user(account)
+             && !(keeps_data && has_ongoing_work(site))
+           ? account
+           : "";
+}
+
 result<> set_former_node_aside(context& ctx, const node_site& site,
                                const node_config& next) {
   if (site.is_service)
-    if (auto done = run_to_success({"systemctl", "stop", "coppice"}); !done)
-      return done;
+    COPPICE_TRY(run_to_success({"systemctl", "stop", "coppice"}));
   auto suffix = unused_suffix(next);
   auto own = own_credential_file().string();
   for (auto& path :

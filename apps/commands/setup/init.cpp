@@ -2,14 +2,14 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "apps/cli/command_list.hpp"
+#include "apps/commands/setup/former_node.hpp"
 #include "apps/commands/setup/node_launch.hpp"
 #include "apps/commands/setup/own_user.hpp"
 #include "config/node/data_folder.hpp"
 #include "config/node/saved_managers.hpp"
 #include "config/node/values.hpp"
 #include "runtime/os/endpoints.hpp"
-
-#include <boost/algorithm/string/join.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -34,8 +34,7 @@ result<std::string> only_own_address() {
     return hosts.front();
   return usage_error(
     (hosts.empty() ? "this machine has no network address"
-                   : "this machine has the addresses "
-                       + boost::algorithm::join(hosts, ", "))
+                   : "this machine has the addresses " + join(hosts, ", "))
     + "; name the one that other machines reach with --address");
 }
 
@@ -56,19 +55,15 @@ result<std::string> first_manager_name(const arguments& args,
 
 result<node_outline> outline_first_manager(const arguments& args,
                                            const node_site& site) {
-  auto name = first_manager_name(args, site);
-  auto address = name ? given_address(args, site) : name.error();
-  if (!address)
-    return address.error();
-  node_outline out{name.value(), site.data, address.value()};
+  auto name = COPPICE_TRY(first_manager_name(args, site));
+  auto address = COPPICE_TRY(given_address(args, site));
+  node_outline out{name, site.data, address};
   if (site.config)
     out.cluster = site.config->cluster.name;
+  out.user = choose_worker_user(site, true);
   if (!out.address.host.empty())
     return out;
-  auto own = only_own_address();
-  if (!own)
-    return own.error();
-  out.address.host = own.value();
+  out.address.host = COPPICE_TRY(only_own_address());
   return out;
 }
 
@@ -105,8 +100,7 @@ exit_code init_cluster(context& ctx, const arguments& args) {
 }
 
 result<action> prepare_init(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   return action{[args](context& ctx) { return init_cluster(ctx, args); }};
 }
 

@@ -86,29 +86,23 @@ public:
 private:
   /// Checks all that it can before the invitation is used up.
   result<> plan(const arguments& args) {
-    auto site = machine_site();
-    auto address = site ? given_address(args, site.value()) : site.error();
-    auto managers = address
-                      ? parse_managers(invitation_.directions().managers())
-                      : address.error();
-    if (!managers)
-      return managers.error();
-    site_ = std::move(site.value());
-    managers_ = std::move(managers.value());
-    outline_ = {invitation_.holder().name(), site_.data, address.value(),
+    auto site = COPPICE_TRY(machine_site());
+    auto address = COPPICE_TRY(given_address(args, site));
+    auto managers
+      = COPPICE_TRY(parse_managers(invitation_.directions().managers()));
+    site_ = std::move(site);
+    managers_ = std::move(managers);
+    outline_ = {invitation_.holder().name(),
+                site_.data,
+                address,
                 invitation_.directions().cluster(),
-                invitation_.holder().kind() == proto::Identity::MANAGER};
-    auto host = outline_.address.host.empty() ? own_address_towards(issuer_)
-                                              : outline_.address.host;
-    if (!host)
-      return host.error();
-    outline_.address.host = host.value();
-    if (auto okay = check_other_membership(); !okay)
-      return okay;
-    auto config = planned_config(site_, outline_);
-    if (!config)
-      return config.error();
-    config_ = std::move(config.value());
+                invitation_.holder().kind() == proto::Identity::MANAGER,
+                choose_worker_user(site_, false)};
+    outline_.address.host
+      = COPPICE_TRY(outline_.address.host.empty() ? own_address_towards(issuer_)
+                                                  : outline_.address.host);
+    COPPICE_TRY(check_other_membership());
+    config_ = COPPICE_TRY(planned_config(site_, outline_));
     return replaces_single_node() ? check_former_node(site_, config_) : ok();
   }
 
@@ -165,17 +159,17 @@ private:
     auto elsewhere = admin_;
     elsewhere.address = issuer_;
     context cluster{elsewhere, ctx_.out, ctx_.err};
-    auto code = add_own_manager(cluster, config_);
+    if (auto code = add_own_manager(cluster, config_);
+        code != exit_code::success)
+      return code;
     proto::Request request;
     request.mutable_managers();
-    proto::Reply reply;
-    if (code != exit_code::success || !cluster.ask(request, reply, code))
-      return code;
+    auto reply = COPPICE_TRY(cluster.ask(request));
     managers_.clear();
     for (auto& x : reply.managers().managers())
       if (auto address = parse_host_port(x.address()); address && !x.removed())
         managers_.push_back({x.name(), address.value()});
-    return code;
+    return exit_code::success;
   }
 
   context& ctx_;
@@ -189,12 +183,8 @@ private:
 };
 
 result<action> prepare_cluster_join(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 1, "the invitation"); !okay)
-    return okay.error();
-  auto read = read_single_invitation(args.words[0]);
-  if (!read)
-    return read.error();
-  auto& x = read.value();
+  COPPICE_TRY(expect_words(args, 1, 1, "the invitation"));
+  auto x = COPPICE_TRY(read_single_invitation(args.words[0]));
   auto issuer = parse_host_port(x.directions().address());
   if (!issuer)
     return usage_error("that invitation has no address, because it is from "

@@ -10,6 +10,7 @@
 #include "runtime/os/endpoints.hpp"
 #include "runtime/text/printable.hpp"
 
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -24,10 +25,8 @@ namespace {
 /// A manager that takes longer goes on copying without the command.
 constexpr std::chrono::minutes max_catch_up{10};
 
-/// Returns whether the manager *name* votes in every group, or `nullopt` after
-/// it has printed an error.
-std::optional<bool> votes_everywhere(context& ctx, const std::string& name,
-                                     exit_code& code) {
+/// Returns whether the manager *name* votes in every group.
+cli_result<bool> votes_everywhere(context& ctx, const std::string& name) {
   auto is_ready = [&](const proto::Manager& x) {
     return x.name() == name && x.connected() && !x.copies_files()
            && (x.role() == proto::Manager::VOTER
@@ -37,9 +36,7 @@ std::optional<bool> votes_everywhere(context& ctx, const std::string& name,
   for (size_t i = 0; i < groups.size(); ++i) {
     proto::Request request;
     request.mutable_managers()->set_of_group(groups[i]);
-    proto::Reply reply;
-    if (!ctx.ask(std::move(request), reply, code))
-      return std::nullopt;
+    auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     auto& found = reply.managers();
     if (std::ranges::none_of(found.managers(), is_ready))
       return false;
@@ -50,10 +47,10 @@ std::optional<bool> votes_everywhere(context& ctx, const std::string& name,
 
 exit_code await_manager(context& ctx, const std::string& name) {
   auto deadline = std::chrono::steady_clock::now() + max_catch_up;
-  for (auto code = exit_code::success;;) {
-    auto is_ready = votes_everywhere(ctx, name, code);
-    if (is_ready.value_or(true))
-      return code;
+  for (;;) {
+    auto is_ready = COPPICE_TRY(votes_everywhere(ctx, name));
+    if (is_ready)
+      return exit_code::success;
     if (std::chrono::steady_clock::now() > deadline) {
       ctx.complain("manager " + name
                    + " is not ready after 10 minutes; 'coppice managers' shows "
@@ -64,8 +61,18 @@ exit_code await_manager(context& ctx, const std::string& name) {
   }
 }
 
+/// Returns whether the service has yet to start as root, which `worker.user`
+/// needs and a reload cannot do. systemd then gives its state folder to root.
+bool must_become_root(const node_site& site, const node_config& x) {
+  struct stat info {};
+  return site.is_service && !x.worker.user.empty()
+         && (::stat(site.data.parent_path().c_str(), &info) != 0
+             || info.st_uid != 0);
+}
+
 result<> start_or_reload(const node_site& site, const node_config& x) {
-  auto is_running = is_data_folder_in_use(x.data.dir);
+  auto must_restart = must_become_root(site, x);
+  auto is_running = !must_restart && is_data_folder_in_use(x.data.dir);
   // A node that answers there has its new configuration already.
   auto address = x.node.advertise;
   address.port = x.node.listen.port;
@@ -80,8 +87,11 @@ result<> start_or_reload(const node_site& site, const node_config& x) {
        "--config", site.config_file, "--reload"});
   }
   auto done = run_to_success({"systemctl", "--quiet", "enable", "coppice"});
-  return done ? run_to_success({"systemctl", "reload-or-restart", "coppice"})
-              : done;
+  // The generator reads the new config file.
+  if (done)
+    done = run_to_success({"systemctl", "daemon-reload"});
+  const auto* verb = must_restart ? "restart" : "reload-or-restart";
+  return done ? run_to_success({"systemctl", verb, "coppice"}) : done;
 }
 
 } // namespace
@@ -112,10 +122,8 @@ exit_code add_own_manager(context& ctx, const node_config& x) {
   auto& added = *request.mutable_manager()->mutable_add();
   added.set_name(x.node.id);
   added.set_address(to_string(address));
-  proto::Reply reply;
-  auto code = exit_code::success;
-  ctx.ask(std::move(request), reply, code);
-  return code;
+  COPPICE_TRY(ctx.ask(std::move(request)));
+  return exit_code::success;
 }
 
 exit_code launch_node(context& ctx, const node_site& site, const node_config& x,
@@ -128,6 +136,9 @@ exit_code launch_node(context& ctx, const node_site& site, const node_config& x,
                    "here, repeat the command with another --address");
   ctx.out << "its config file is " << printable(site.config_file.string())
           << '\n';
+  if (site.is_service && x.node.roles.worker && x.worker.user.empty())
+    ctx.out << "commands run as the node's user, who can read its credential; "
+               "to change that, see docs/operating/members.md\n";
   if (!site.is_service && !is_data_folder_in_use(x.data.dir)) {
     ctx.out << "start it with: coppice node\n";
     return exit_code::success;

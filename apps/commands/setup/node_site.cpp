@@ -6,12 +6,13 @@
 #include "config/node/node_credential.hpp"
 #include "config/node/options.hpp"
 #include "config/node/state_folder.hpp"
+#include "runtime/os/endpoints.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/text/name_rule.hpp"
+#include "runtime/text/strings.hpp"
 #include "tls/renewal.hpp"
 
-#include <boost/algorithm/string/join.hpp>
 #include <boost/algorithm/string/replace.hpp>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -51,17 +52,14 @@ std::string single_node_text(const node_site& site, const std::string& id) {
 result<node_site> with_config(node_site x) {
   if (!is_present(x.config_file))
     return x;
-  auto config = load_unchecked(x.config_file, {});
-  auto text = config ? read_file(x.config_file) : config.error();
-  if (!text)
-    return text.error();
-  x.is_replaceable
-    = text.value() == single_node_text(x, config.value().node.id);
-  auto& found = x.config.emplace(std::move(config.value()));
-  x.is_generated
-    = text.value()
-      == config_text({found.node.id, x.data, found.node.advertise,
-                      found.cluster.name, found.node.roles.manager});
+  auto config = COPPICE_TRY(load_unchecked(x.config_file, {}));
+  auto text = COPPICE_TRY(read_file(x.config_file));
+  x.is_replaceable = text == single_node_text(x, config.node.id);
+  auto& found = x.config.emplace(std::move(config));
+  x.is_generated = text
+                   == config_text({found.node.id, x.data, found.node.advertise,
+                                   found.cluster.name, found.node.roles.manager,
+                                   found.worker.user});
   return x;
 }
 
@@ -94,9 +92,7 @@ result<node_site> machine_site() {
 }
 
 std::string default_node_name() {
-  std::array<char, 65> host{};
-  ::gethostname(host.data(), host.size() - 1);
-  std::string out = host.data();
+  auto out = own_host_name();
   std::erase_if(out, [](char c) { return !is_name({&c, 1}, 1); });
   return out.empty() ? "node" : out;
 }
@@ -104,8 +100,9 @@ std::string default_node_name() {
 result<node_config> planned_config(const node_site& site,
                                    const node_outline& x) {
   if (!site.config || may_write(site, x)) {
-    auto settings = parse_settings(config_text(x), site.config_file.string());
-    return settings ? load_unchecked({}, settings.value()) : settings.error();
+    auto settings
+      = COPPICE_TRY(parse_settings(config_text(x), site.config_file.string()));
+    return load_unchecked({}, settings);
   }
   auto missing = missing_settings(*site.config, x);
   if (missing.empty())
@@ -115,7 +112,7 @@ result<node_config> planned_config(const node_site& site,
     site.config_file.string()
       + " is not overwritten, because it has other settings; move it "
         "away, or put these into it and repeat the command: "
-      + boost::algorithm::join(missing, "; ")};
+      + join(missing, "; ")};
 }
 
 result<> write_config(const node_site& site, const node_outline& x) {
@@ -136,11 +133,9 @@ result<> write_config(const node_site& site, const node_outline& x) {
 result<> found_authority(const node_config& x) {
   if (has_credential(x))
     return ok();
-  auto made = tls::found_cluster(x.node.id, hosts_of(x),
-                                 {wall_clock_ms(), x.tls.validity});
-  return made
-           ? tls::save_private_file(credential_file_of(x), to_pem(made.value()))
-           : made.error();
+  auto made = COPPICE_TRY(tls::found_cluster(
+    x.node.id, hosts_of(x), {wall_clock_ms(), x.tls.validity}));
+  return tls::save_private_file(credential_file_of(x), to_pem(made));
 }
 
 } // namespace coppice

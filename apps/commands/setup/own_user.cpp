@@ -31,17 +31,11 @@ proto::Identity own_identity() {
 
 result<> save_own_credential(const node_config& x,
                              const std::filesystem::path& file) {
-  auto manager = tls::load_credential(credential_file_of(x));
-  if (!manager)
-    return manager.error();
+  auto manager = COPPICE_TRY(tls::load_credential(credential_file_of(x)));
   auto secret = tls::make_key();
-  auto granted
-    = tls::grant(manager.value(),
-                 {own_identity(), secret, {}, wall_clock_ms(), x.tls.validity});
-  if (!granted)
-    return granted.error();
-  return tls::save_private_file(file,
-                                tls::private_pem(secret) + granted.value());
+  auto granted = COPPICE_TRY(tls::grant(
+    manager, {own_identity(), secret, {}, wall_clock_ms(), x.tls.validity}));
+  return tls::save_private_file(file, tls::private_pem(secret) + granted);
 }
 
 } // namespace

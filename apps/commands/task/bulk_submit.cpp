@@ -6,9 +6,10 @@
 #include "apps/cli/job_names.hpp"
 #include "apps/render/json.hpp"
 #include "runtime/json/json_cutter.hpp"
+#include "runtime/refusal.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/spec_check.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -47,23 +48,29 @@ bool next_piece(std::istream& input, std::string& piece) {
 exit_code bulk_submit::run(std::istream& input) {
   if (auto up = ctx_.cluster().connect(); !up)
     return ctx_.complain_of_silence(up.error());
-  text_decoder decoder;
+  std::string piece;
+  auto more = next_piece(input, piece);
+  // UTF-16 is converted as a whole; UTF-8 is submitted as it arrives.
+  for (std::string rest; more && declares_utf16(piece); piece += rest)
+    more = next_piece(input, rest);
+  auto first = read_user_text(std::move(piece), "the input");
+  if (!first) {
+    ctx_.complain(first.error().message);
+    return exit_code::usage;
+  }
+  piece = std::move(first.value());
   json_cutter cutter;
   std::vector<json_cutter::item> items;
-  std::string piece;
-  // If the node is gone for good, the rest would fail as well.
-  for (auto more = true; more && unanswered_ == 0;) {
-    std::string text;
-    more = next_piece(input, piece);
-    decoder.append(piece, text);
-    if (!more)
-      decoder.finish(text);
-    cutter.append(text, items);
+  for (;; more = next_piece(input, piece)) {
+    cutter.append(piece, items);
     if (!more)
       cutter.finish(items);
     for (auto& x : std::exchange(items, {}))
       if (unanswered_ == 0)
         add(x.line, x.text);
+    // If the node is gone for good, the rest would fail as well.
+    if (!more || unanswered_ > 0)
+      break;
   }
   flush();
   print_summary();
@@ -73,7 +80,8 @@ exit_code bulk_submit::run(std::istream& input) {
 }
 
 void bulk_submit::add(size_t line, const std::string& text) {
-  auto spec = parse_spec(text);
+  // The input may be several files, each with its own mark.
+  auto spec = parse_spec(without_byte_order_mark(text));
   if (!spec) {
     ++refused_;
     ctx_.complain(line_range(line, line) + spec.error().message);
@@ -85,11 +93,6 @@ void bulk_submit::add(size_t line, const std::string& text) {
   if (resolve_dependencies(ctx_, spec.value()) != exit_code::success
       || inputs_.store(ctx_, spec.value(), ".", effective_product(spec.value()))
            != exit_code::success) {
-    ++refused_;
-    return;
-  }
-  if (auto code = exit_code::success;
-      !ctx_.expect_format(format_needed_by(spec.value()), code)) {
     ++refused_;
     return;
   }
@@ -177,7 +180,7 @@ size_t bulk_submit::refuse(const batch& x, size_t begin,
   };
   while (goes_on())
     ++end;
-  auto is_known = static_cast<ec>(why.code()) != ec::deadline_exceeded;
+  auto is_known = code_of(why) != ec::deadline_exceeded;
   (is_known ? refused_ : unanswered_) += end - begin;
   ctx_.complain(line_range(x.lines[begin], x.lines[end - 1]) + why.message());
   return end;

@@ -9,7 +9,6 @@
 #include "apps/render/render.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/utf8.hpp"
-#include "storage/tables/formats.hpp"
 
 namespace po = boost::program_options;
 
@@ -64,11 +63,7 @@ result<proto::Request> read_selection(const arguments& args) {
 
 exit_code cancel_selected(context& ctx, const proto::Request& request,
                           const task_change<cancelled_item>& what, bool json) {
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.expect_format({sharing_format, "owners"}, code)
-      || !find_tasks(ctx, request, SIZE_MAX, reply, code))
-    return code;
+  auto reply = COPPICE_TRY(find_tasks(ctx, request, SIZE_MAX));
   std::vector<std::string> ids;
   for (auto& x : reply.list().tasks())
     ids.push_back(x.id());
@@ -84,11 +79,9 @@ result<action> prepare_cancel(const arguments& args) {
   what.request.mutable_cancel()->set_now(args.has("now"));
   if (!args.has("mine") && !args.has("owner") && !args.has("product"))
     return prepare_change<cancelled_item>(args, what);
-  auto selection = read_selection(args);
-  if (!selection)
-    return selection.error();
+  auto selection = COPPICE_TRY(read_selection(args));
   return action{
-    [what, request = selection.value(), json = args.has("json")](context& ctx) {
+    [what, request = selection, json = args.has("json")](context& ctx) {
       return cancel_selected(ctx, request, what, json);
     }};
 }

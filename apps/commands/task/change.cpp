@@ -14,7 +14,6 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <string>
 #include <utility>
@@ -34,10 +33,7 @@ exit_code send_files(context& ctx, local_inputs& files,
   proto::Request request;
   request.mutable_get()->add_ids(x.id());
   request.mutable_get()->set_full(true);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto task = only_task(reply, x.id());
   if (!task) {
     ctx.complain(task.error().message);
@@ -48,14 +44,16 @@ exit_code send_files(context& ctx, local_inputs& files,
   auto given = own;
   if (!changes_option(x.change(), "exclude"))
     *own.mutable_excludes() = old.excludes();
-  own.set_gitignore(own.gitignore() || old.gitignore());
-  code = files.store(ctx, values, ".", task.value().product());
+  if (!own.has_gitignore() && old.gitignore())
+    own.set_gitignore(true);
+  auto code = files.store(ctx, values, ".", task.value().product());
   // A uv.lock implicitly adds its project files as setup inputs.
   if (!values.exec().runs_in().inputs().empty()
       && !changes_option(x.change(), "setup_input"))
     x.mutable_change()->add_options("setup_input");
   *own.mutable_excludes() = given.excludes();
-  own.set_gitignore(given.gitignore());
+  if (!given.has_gitignore())
+    own.clear_gitignore();
   return code;
 }
 
@@ -100,23 +98,22 @@ void print_change(context& ctx, const proto::ChangeRequest& request,
 exit_code change_options(context& ctx, const proto::ChangeRequest& what,
                          const std::vector<std::string>& ids, bool json) {
   auto code = exit_code::success;
-  if (!ctx.expect_format({changes_format, "changing a task"}, code))
-    return code;
   local_inputs files;
   for (auto& id : ids) {
     proto::Request request;
     auto& x = *request.mutable_change() = what;
     x.set_key(make_idempotency_key());
     x.set_id(id);
-    proto::Reply reply;
     auto warning = check_old_folder(ctx, x);
     auto own = send_files(ctx, files, x);
-    if (own != exit_code::success || !ctx.ask(request, reply, own)) {
-      if (own != exit_code::refused)
-        return own;
-      code = own;
+    auto answer = own == exit_code::success ? ctx.ask(request) : own;
+    if (!answer) {
+      code = answer.error();
+      if (code != exit_code::refused)
+        return code;
       continue;
     }
+    auto& reply = answer.value();
     if (!warning.empty())
       reply.mutable_change()->add_notes(warning);
     if (json)
@@ -139,13 +136,11 @@ void declare_change_command(boost::program_options::options_description& x) {
 }
 
 result<action> prepare_change_command(const arguments& args) {
-  auto change = spec_change(args);
-  if (!change)
-    return change.error();
-  if (change.value().options().empty() && !args.has("now"))
+  auto change = COPPICE_TRY(spec_change(args));
+  if (change.options().empty() && !args.has("now"))
     return usage_error("name what to change, such as --timeout 2d");
   proto::ChangeRequest request;
-  *request.mutable_change() = std::move(change.value());
+  *request.mutable_change() = std::move(change);
   request.set_now(args.has("now"));
   return prepare_option_change(args, std::move(request));
 }
@@ -160,13 +155,11 @@ void declare_changeable(boost::program_options::options_description& x) {
 
 result<action> prepare_option_change(const arguments& args,
                                      proto::ChangeRequest request) {
-  auto ids = task_ids(args, 1);
-  if (!ids)
-    return ids.error();
+  auto ids = COPPICE_TRY(task_ids(args, 1));
   auto choice = request.retry() ? proto::ResolveRequest::UNIQUE
                                 : proto::ResolveRequest::UNFINISHED;
   return with_tasks_to_change(
-    ids.value(),
+    ids,
     [request = std::move(request), json = args.has("json")](context& ctx,
                                                             auto& found) {
       warn_of_slurm_directives(ctx, request.change().values());

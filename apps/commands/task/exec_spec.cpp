@@ -15,7 +15,7 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_id.hpp"
 #include "runtime/text/duration.hpp"
-#include "runtime/text/text_decoder.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -41,9 +41,7 @@ result<> expect_utf8(const std::string& what, const std::string& text) {
 result<> set_product_key_and_name(const arguments& args,
                                   proto::TaskSpec& spec) {
   for (auto* option : {"product", "key", "name"})
-    if (auto okay = expect_utf8(std::string{"--"} + option, args.text(option));
-        !okay)
-      return okay;
+    COPPICE_TRY(expect_utf8(std::string{"--"} + option, args.text(option)));
   spec.set_product(args.text("product"));
   spec.set_idempotency_key(args.text("key"));
   spec.set_name(args.text("name"));
@@ -51,14 +49,13 @@ result<> set_product_key_and_name(const arguments& args,
 }
 
 result<> set_start_time(const arguments& args, proto::TaskSpec& spec) {
-  auto delay = args.duration("in", milliseconds{0}, max_stated_duration);
-  if (!delay)
-    return delay.error();
-  if (delay.value() && delay.value()->count() > 0)
-    *spec.mutable_delay() = to_proto(*delay.value());
+  auto delay
+    = COPPICE_TRY(args.duration("in", milliseconds{0}, max_stated_duration));
+  if (delay && delay->count() > 0)
+    *spec.mutable_delay() = to_proto(*delay);
   if (!args.has("at"))
     return ok();
-  if (delay.value())
+  if (delay)
     return usage_error("--in and --at contradict each other");
   auto at = parse_point_in_time(args.text("at"), std::time(nullptr));
   if (!at)
@@ -89,17 +86,21 @@ result<std::string> as_in_file(const std::string& flag,
     return read_input("--stdin", text);
   auto value = flag == "folder" ? absolute_folder(text) : text;
   if (value)
-    if (auto okay = expect_utf8("--" + flag, value.value()); !okay)
-      return okay.error();
+    COPPICE_TRY(expect_utf8("--" + flag, value.value()));
   return value;
 }
 
+bool has_task_option(const arguments& args, const option_field& x) {
+  return args.has(flag_name(x)) || args.has("no-" + flag_name(x));
+}
+
 std::vector<std::string> values_of(const arguments& args,
-                                   const task_option& x) {
-  if (x.form == task_option::shape::flag)
-    return {"true"};
-  return x.form == task_option::shape::single ? std::vector{args.text(x.flag())}
-                                              : args.texts(x.flag());
+                                   const option_field& x) {
+  if (x.value.shape == option_shape::flag)
+    return {args.has(flag_name(x)) ? "true" : "false"};
+  return x.value.shape == option_shape::single
+           ? std::vector{args.text(flag_name(x))}
+           : args.texts(flag_name(x));
 }
 
 std::string as_flag(std::string_view key) {
@@ -136,14 +137,14 @@ result<> check_combination(const proto::TaskSpec& spec) {
   return ok();
 }
 
-result<> set_option(const arguments& args, const task_option& option,
+result<> set_option(const arguments& args, const option_field& option,
                     proto::TaskSpec& spec) {
-  auto flag = option.flag();
+  auto flag = flag_name(option);
+  if (args.has(flag) && args.has("no-" + flag))
+    return usage_error("--" + flag + " cannot be used with --no-" + flag);
   for (auto& text : values_of(args, option)) {
-    auto value = as_in_file(flag, text);
-    if (!value)
-      return value.error();
-    if (auto okay = option.assign(spec, value.value()); !okay)
+    auto value = COPPICE_TRY(as_in_file(flag, text));
+    if (auto okay = assign_option(option, value, spec); !okay)
       return usage_error("--" + flag + ": " + okay.error().message);
   }
   return ok();
@@ -151,19 +152,15 @@ result<> set_option(const arguments& args, const task_option& option,
 
 result<> set_options(const arguments& args, proto::TaskSpec& spec) {
   for (auto& option : task_option_table())
-    if (auto okay
-        = args.has(option.flag()) ? set_option(args, option, spec) : ok();
-        !okay)
-      return okay;
+    COPPICE_TRY(has_task_option(args, option) ? set_option(args, option, spec)
+                                              : ok());
   complete_options(spec);
   return check_combination(spec);
 }
 
 result<> set_script(const std::string& file, proto::ExecPayload& exec) {
-  auto bytes = read_input("--script", file);
-  if (!bytes)
-    return bytes.error();
-  auto text = decode_lines(bytes.value());
+  auto text
+    = convert_old_line_ends(COPPICE_TRY(read_text_input("--script", file)));
   if (text.empty() || !is_valid_utf8(text) || text.find('\0') != text.npos)
     return usage_error(
       "--script: " + quote(file)
@@ -175,8 +172,9 @@ result<> set_script(const std::string& file, proto::ExecPayload& exec) {
 /// Returns whether an option was given whose value a shell may have expanded.
 bool has_patterns(const arguments& args) {
   return std::ranges::any_of(task_option_table(), [&](auto& option) {
-    std::string_view value = option.value_name;
-    return (value == "PATH" || value == "PATTERN") && args.has(option.flag());
+    std::string_view value = option.value.placeholder;
+    return (value == "PATH" || value == "PATTERN")
+           && args.has(flag_name(option));
   });
 }
 
@@ -190,8 +188,7 @@ result<> set_words(const arguments& args, proto::TaskSpec& spec,
     return usage_error("only one of --script, --stdin, --split and "
                        "--exclude-from can read the standard input");
   for (auto& word : args.tail) {
-    if (auto okay = expect_utf8("the command", word); !okay)
-      return okay;
+    COPPICE_TRY(expect_utf8("the command", word));
     spec.mutable_exec()->add_argv(word);
   }
   return has_script ? set_script(args.text("script"), *spec.mutable_exec())
@@ -214,7 +211,7 @@ result<> set_command(const arguments& args, proto::TaskSpec& spec) {
 }
 
 /// Adds an option of the table to a change. An empty value removes the option.
-result<> add_option(const arguments& args, const task_option& option,
+result<> add_option(const arguments& args, const option_field& option,
                     proto::SpecChange& out) {
   // The client applies `exclude_from` itself, so the cluster never receives it.
   if (std::string key{change_key_of(option.key)};
@@ -270,13 +267,15 @@ void declare_task_options(boost::program_options::options_description& x) {
   add("at", text_value("DATE"),
       "start at this time, e.g. '2026-12-24 18:00' (your local time) or 18:00");
   for (auto& option : task_option_table())
-    if (option.form == task_option::shape::flag)
-      add(option.flag().c_str(), option.brief);
-    else if (option.form == task_option::shape::single)
-      add(option.flag().c_str(), text_value(option.value_name), option.brief);
+    if (option.value.shape == option_shape::flag)
+      add(flag_name(option).c_str(), option.help);
+    else if (option.value.shape == option_shape::single)
+      add(flag_name(option).c_str(), text_value(option.value.placeholder),
+          option.help);
     else
-      add(option.flag().c_str(), texts_value(option.value_name),
-          (std::string{option.brief} + "; may be repeated").c_str());
+      add(flag_name(option).c_str(), texts_value(option.value.placeholder),
+          (std::string{option.help} + "; may be repeated").c_str());
+  add("no-gitignore", "send the files of inputs that git ignores, too");
 }
 
 void declare_run_options(boost::program_options::options_description& x) {
@@ -311,11 +310,9 @@ void declare_run_options(boost::program_options::options_description& x) {
 result<proto::SpecChange> spec_change(const arguments& args) {
   proto::SpecChange out;
   auto& values = *out.mutable_values();
-  if (auto okay = set_words(args, values, !args.text("script").empty()); !okay)
-    return okay.error();
+  COPPICE_TRY(set_words(args, values, !args.text("script").empty()));
   for (auto* set : {set_product_key_and_name, set_start_time})
-    if (auto okay = set(args, values); !okay)
-      return okay.error();
+    COPPICE_TRY(set(args, values));
   for (auto [key, is_given] : {std::pair{"command", args.separated},
                                {"script", args.has("script")},
                                {"name", args.has("name")},
@@ -323,20 +320,19 @@ result<proto::SpecChange> spec_change(const arguments& args) {
                                {"max_failed", args.has("max-failed")}})
     if (is_given)
       out.add_options(key);
-  if (auto okay = expect_utf8("--max-failed", args.text("max-failed")); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_utf8("--max-failed", args.text("max-failed")));
   if (args.has("max-failed"))
     values.mutable_split()->set_max_failed(args.text("max-failed"));
   for (auto& option : task_option_table())
-    if (auto okay
-        = args.has(option.flag()) ? add_option(args, option, out) : ok();
-        !okay)
-      return okay.error();
+    COPPICE_TRY(has_task_option(args, option) ? add_option(args, option, out)
+                                              : ok());
   if (auto& x = values.exec().runs_in(); x.setup().path() + x.image() == "none")
     values.mutable_exec()->clear_runs_in();
-  if (auto& x = values.exec().files();
-      x.inputs().empty() && (args.has("exclude-from") || args.has("gitignore")))
-    return usage_error("--exclude-from and --gitignore only work with --input");
+  if (auto& x = values.exec();
+      x.files().inputs().empty() && x.runs_in().inputs().empty()
+      && (args.has("exclude-from") || x.files().has_gitignore()))
+    return usage_error(
+      "--exclude-from and --[no-]gitignore only work with --input");
   return out;
 }
 
@@ -363,8 +359,7 @@ result<proto::TaskSpec> exec_spec(const arguments& args) {
   spec.set_notify(args.has("notify"));
   for (auto* set : {set_command, set_product_key_and_name, set_start_time,
                     set_split, set_options, set_waits, set_private_env})
-    if (auto okay = set(args, spec); !okay)
-      return okay.error();
+    COPPICE_TRY(set(args, spec));
   return spec;
 }
 

@@ -20,28 +20,22 @@ void declare_explain(po::options_description& x) {
 exit_code explain(context& ctx, const std::string& id, bool json) {
   proto::Request request;
   request.mutable_explain()->set_id(id);
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   auto& x = reply.explain();
   if (json) {
     ctx.out << to_json(x) << "\n";
-    return code;
+    return exit_code::success;
   }
   ctx.out << id << " " << state_verb(x.task().state()) << " "
           << render_standing(x.task(), now_ms()) << "\n";
   for (auto& line : x.lines())
     ctx.out << "  " << printable(line) << "\n";
-  return code;
+  return exit_code::success;
 }
 
 result<action> prepare_explain(const arguments& args) {
-  auto ids = task_ids(args, 1);
-  if (!ids)
-    return ids.error();
-  if (auto okay = expect_words(args, 1, 1, "a task id"); !okay)
-    return okay.error();
+  COPPICE_TRY(task_ids(args, 1));
+  COPPICE_TRY(expect_words(args, 1, 1, "a task id"));
   return with_tasks(args.words,
                     [json = args.has("json")](context& ctx, auto& found) {
                       return explain(ctx, found.front(), json);
@@ -54,7 +48,12 @@ const command explain_command_info{
   .name = "explain",
   .brief = "explain why a task is waiting, or what it is doing",
   .synopsis = "[options] ID",
-  .text = "Example: coppice explain 1.1.42\n",
+  .text
+  = "For a job or piece with 'reuse', it also says why that ran, or from\n"
+    "where it was reused.\n"
+    "\n"
+    "Example: coppice explain 1.1.42\n"
+    "         coppice explain 1.1.606/align/S1\n",
   .declare = declare_explain,
   .prepare = prepare_explain,
 };

@@ -3,10 +3,12 @@
 
 #include "apps/commands/task/file_choice.hpp"
 
+#include "apps/cli/file_transfer.hpp"
 #include "apps/render/text.hpp"
 #include "files/attempt_files.hpp"
 #include "files/object_reader.hpp"
 #include "files/task_outputs.hpp"
+#include "runtime/access/trust_concerns.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/request/task_path.hpp"
 
@@ -20,24 +22,20 @@ result<file_choice> choose_in_folder(const file_access& how,
                                      const get_options& what,
                                      bool only_outputs) {
   attempt_folder from{what.id, what.attempt.value_or(0)};
-  auto files = list_folder(how, from, what.pattern, only_outputs);
-  if (!files)
-    return files.error();
-  if (files.value().empty() && (only_outputs || !what.pattern.empty()))
+  auto files = COPPICE_TRY(list_folder(how, from, what.pattern, only_outputs));
+  if (files.empty() && (only_outputs || !what.pattern.empty()))
     return error{ec::not_found,
                  "the folder of attempt " + std::to_string(from.attempt)
                    + (what.pattern.empty() ? " has no outputs"
                                            : " has no " + quote(what.pattern))};
-  return file_choice{std::move(files.value()), from};
+  return file_choice{std::move(files), from};
 }
 
 result<file_choice> choose_in_tree(const file_access& how,
                                    const get_options& what,
                                    const std::string& tree) {
-  auto all = read_manifests(how, {tree});
-  if (!all)
-    return all.error();
-  file_choice out{std::move(all.value().front()), std::nullopt, true};
+  auto all = COPPICE_TRY(read_manifests(how, {tree}));
+  file_choice out{std::move(all.front()), std::nullopt, true};
   std::erase_if(out.files,
                 [&](auto& x) { return !is_selected(what.pattern, x.path()); });
   return out;
@@ -52,10 +50,8 @@ result<file_choice> read_small_checkpoint(const file_access& how,
   auto& head = first.head();
   for (uint32_t i = 1; i < head.chunks(); ++i) {
     request.mutable_checkpoint()->set_chunk(i);
-    auto reply = send_one_request(how, request);
-    if (!reply)
-      return reply.error();
-    auto& x = reply.value().checkpoint();
+    auto reply = COPPICE_TRY(send_one_request(how, request));
+    auto& x = reply.checkpoint();
     if (x.head().attempt() != head.attempt()
         || x.head().version() != head.version())
       return error{
@@ -71,13 +67,14 @@ result<file_choice> read_small_checkpoint(const file_access& how,
 /// working folder.
 result<file_choice> read_checkpoint_tree(const file_access& how,
                                          const std::string& tree) {
-  auto all = read_manifests(how, {tree});
-  if (!all)
-    return all.error();
-  file_choice out{std::move(all.value().front())};
+  auto all = COPPICE_TRY(read_manifests(how, {tree}));
+  file_choice out{std::move(all.front())};
   for (auto& x : out.files)
     x.set_path(path_in_checkpoint(x.path()));
-  std::erase_if(out.files, [](auto& x) { return x.path().empty(); });
+  std::erase_if(out.files, [](auto& x) {
+    return x.path().empty() || x.change() == proto::FileEntry::REMOVED;
+  });
+  sort_manifest(out.files);
   return out;
 }
 
@@ -86,10 +83,8 @@ result<file_choice> choose_in_checkpoint(context& ctx, const file_access& how,
   proto::Request request;
   request.mutable_checkpoint()->set_id(what.id);
   request.mutable_checkpoint()->set_attempt(what.attempt.value_or(0));
-  auto reply = send_one_request(how, request);
-  if (!reply)
-    return reply.error();
-  auto& x = reply.value().checkpoint();
+  auto reply = COPPICE_TRY(send_one_request(how, request));
+  auto& x = reply.checkpoint();
   if (x.is_old() && !what.attempt)
     ctx.complain("warning: the task has started from scratch since attempt "
                  + std::to_string(x.head().attempt())
@@ -115,14 +110,11 @@ result<file_choice> salvage_outputs(context& ctx, const file_access& how,
                                     const std::string& partial_tree) {
   proto::Request request;
   request.mutable_get()->add_ids(what.id);
-  auto reply = send_one_request(how, std::move(request));
-  auto task = reply ? only_task(reply.value(), what.id) : reply.error();
-  if (!task)
-    return task.error();
-  auto& x = task.value();
+  auto reply = COPPICE_TRY(send_one_request(how, std::move(request)));
+  auto x = COPPICE_TRY(only_task(reply, what.id));
   auto has_folder = x.kind() == "exec" && x.attempt() > 0 && !x.has_pieces();
   auto& code = x.error().code();
-  const error why{ec::invalid_argument, x.error().message()};
+  auto why = restore_output_error(x.error().message());
   auto is_on_node = has_folder && x.state() == proto::FAILED
                     && (code == "bad_output" || code == "missing_output")
                     && left_outputs_unstored(why);
@@ -154,32 +146,58 @@ result<file_choice> choose_files(context& ctx, const file_access& how,
     return choose_in_checkpoint(ctx, how, what);
   if (what.attempt)
     return choose_in_folder(how, what, false);
-  auto found = read_outputs(how, what.id, what.pattern, overflow);
-  if (!found)
-    return found.error();
-  auto& x = found.value();
+  auto x = COPPICE_TRY(read_outputs(how, what.id, what.pattern, overflow));
   if (x.is_removed && x.files.empty())
     return error{ec::not_found, "the outputs of " + what.id + " were removed"};
   if (x.is_removed)
     ctx.complain("warning: the outputs of some parts were removed");
-  if (x.is_missed)
-    return error{ec::not_found, "no output of " + what.id + " matches "
-                                  + quote(what.pattern)
-                                  + "; --attempt=last finds other files that "
-                                    "the task wrote, which are kept for a day"};
-  if (x.files.empty() && !x.has_succeeded)
+  if (x.unstored.size() == 1 && x.unstored[0].name().empty())
+    return choose_in_folder(how, what, false);
+  if (x.omits_undeclared && x.files.empty())
+    return error{ec::forbidden, undeclared_text};
+  if (x.omits_undeclared)
+    ctx.complain(std::string{"warning: "} + undeclared_text);
+  auto is_empty = x.files.empty() && x.unstored.empty();
+  if (x.is_missed && is_empty)
+    return error{ec::not_found,
+                 "no output of " + what.id + " matches " + quote(what.pattern)
+                   + "; --attempt=last finds other files that the task wrote"};
+  if (is_empty && !x.has_succeeded)
     return salvage_outputs(ctx, how, what, x.partial_tree);
-  if (x.files.empty() && !x.has_outputs && what.must_have_outputs)
+  if (is_empty && !x.has_outputs && what.must_have_outputs)
     return error{ec::not_found,
                  what.id
                    + " has no outputs; name them with --output, or with "
-                     "'output' in a definition; --attempt=last finds other "
-                     "files that the task wrote, which are kept for a day"};
+                     "'output' in a definition"};
   if (!x.has_succeeded)
     ctx.complain("warning: " + what.id
                  + " has not succeeded; these are the "
                    "outputs of the parts that have");
-  return file_choice{std::move(x.files), std::nullopt, x.is_removed};
+  return file_choice{std::move(x.files), std::nullopt, x.is_removed,
+                     std::nullopt, std::move(x.unstored)};
+}
+
+void name_undeclared_files(context& ctx, const std::string& id) {
+  file_transfer transfer{ctx, ""};
+  proto::Request request;
+  request.mutable_outputs()->set_id(id);
+  request.mutable_outputs()->set_with_undeclared(true);
+  auto reply = send_one_request(transfer.access(), std::move(request));
+  if (!reply)
+    return;
+  auto& x = reply.value().outputs();
+  std::vector<std::string> names;
+  if (auto own = x.has_tree()
+                   ? read_manifests(transfer.access(), {x.tree().id()})
+                   : std::vector<manifest>(1))
+    for (auto& entry : own.value().front())
+      if (entry.kind() != proto::FileEntry::FOLDER)
+        names.push_back(quote(entry.path()));
+  if (x.has_tree() || !x.parts().empty() || !x.unstored().empty())
+    ctx.complain("the task has written "
+                 + (names.empty() ? "files" : some_names(names))
+                 + (x.unstored().empty() ? "" : ", which are only on its node")
+                 + "; to fetch: coppice get " + id);
 }
 
 } // namespace coppice

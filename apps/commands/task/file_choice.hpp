@@ -21,6 +21,9 @@ struct file_choice {
 
   /// The content of the only file, if that is a checkpoint without a tree.
   std::optional<std::string> data{};
+
+  /// Pieces and jobs whose files are only on their nodes; see `task_outputs`.
+  std::vector<proto::OutputsReply::Part> unstored{};
 };
 
 /// Selects the outputs, attempt files or checkpoint that *what* asks for. Warns
@@ -30,5 +33,8 @@ struct file_choice {
 result<file_choice> choose_files(context& ctx, const file_access& how,
                                  const get_options& what,
                                  const output_sink& overflow);
+
+/// Names the files that a task without declared outputs has left, if it has.
+void name_undeclared_files(context& ctx, const std::string& id);
 
 } // namespace coppice

@@ -4,10 +4,12 @@
 #include "apps/commands/task/follow_run.hpp"
 
 #include "apps/commands/task/output_printer.hpp"
+#include "apps/commands/task/redirected_output.hpp"
 #include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/clocks.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <optional>
 #include <string_view>
@@ -24,12 +26,14 @@ constexpr auto exit_terminated = static_cast<exit_code>(128 + SIGTERM);
 
 /// Fetches a task; prints an error if that fails.
 std::optional<proto::Task> fetch_task(context& ctx, const std::string& id) {
+  const client::long_wait wait{ctx.cluster()};
   proto::Request request;
   request.mutable_get()->add_ids(id);
-  proto::Reply reply;
-  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
+  request.mutable_get()->set_full(true);
+  auto reply = ctx.ask(std::move(request));
+  if (!reply)
     return std::nullopt;
-  auto task = only_task(reply, id);
+  auto task = only_task(reply.value(), id);
   if (task)
     return std::move(task.value());
   ctx.complain(task.error().message);
@@ -60,10 +64,28 @@ run_follower::run_follower(context& ctx)
   // nop
 }
 
+bool run_follower::prepare(proto::TaskSpec& spec) {
+  if (has_merged_streams())
+    return true;
+  auto format = ctx_.find_format();
+  // For 0.13.
+  spec.mutable_exec()->set_separate_streams(
+    format && format.value() >= safe_defaults_format);
+  return format.has_value();
+}
+
 exit_code run_follower::follow(const std::string& id, bool quiet) {
+  // A key may have named a task that was submitted with other streams.
+  auto task = fetch_task(ctx_, id);
+  if (!task)
+    return follow_failed;
   wait_reasons reasons{id};
   auto printed = print_output(
-    ctx_, {.name = id, .follow = follow_mode::task, .from_first = true},
+    ctx_,
+    {.name = id,
+     .follow = follow_mode::task,
+     .from_first = true,
+     .has_streams = task->spec().exec().separate_streams()},
     quiet ? output_notes::none : output_notes::headings, [&] {
       cancel_if_interrupted(id);
       if (auto why = quiet ? "" : reasons.news(ctx_); !why.empty())
@@ -75,11 +97,10 @@ exit_code run_follower::follow(const std::string& id, bool quiet) {
   auto watched = watch_quietly(ctx_, {id}, [&] { cancel_if_interrupted(id); });
   if (watched == exit_code::work_failed)
     return outcome(id);
-  // Fail if output was lost, so that nobody mistakes partial output as
-  // complete.
-  return watched == exit_code::success && printed == exit_code::success
-           ? exit_code::success
-           : follow_failed;
+  has_succeeded_ = watched == exit_code::success;
+  // Fail if output was lost or repeated, so that nobody relies on it.
+  return has_succeeded_ && printed == exit_code::success ? exit_code::success
+                                                         : follow_failed;
 }
 
 void run_follower::cancel_if_interrupted(const std::string& id) {
@@ -87,10 +108,8 @@ void run_follower::cancel_if_interrupted(const std::string& id) {
     return;
   proto::Request request;
   request.mutable_cancel()->add_ids(id);
-  proto::Reply reply;
   // The reply is not checked: a cancel is refused only if the task has ended.
-  if (auto code = exit_code::success;
-      !ctx_.ask(std::move(request), reply, code))
+  if (!ctx_.ask(std::move(request)))
     ctx_.complain("the task may still be running; to stop it: coppice cancel "
                   + id);
 }

@@ -27,10 +27,19 @@ class run_follower {
 public:
   explicit run_follower(context& ctx);
 
+  /// Makes *spec* keep its streams apart, if those of this process are apart.
+  /// @returns False if the cluster does not answer; the reason is printed.
+  bool prepare(proto::TaskSpec& spec);
+
   /// Prints the output of all attempts until the task has ended, then why it
   /// failed if it did.
   /// @param quiet Leaves out the headings of attempts and pieces.
   exit_code follow(const std::string& id, bool quiet);
+
+  /// Returns whether the task has succeeded, even if its output is flawed.
+  bool has_succeeded() const {
+    return has_succeeded_;
+  }
 
 private:
   void cancel_if_interrupted(const std::string& id);
@@ -40,6 +49,7 @@ private:
   context& ctx_;
   deferred_ctrl_c ctrl_c_;
   bool has_cancelled_ = false;
+  bool has_succeeded_ = false;
 };
 
 } // namespace coppice

@@ -8,18 +8,20 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/file_transfer.hpp"
 #include "apps/cli/job_names.hpp"
+#include "apps/cli/stored_inputs.hpp"
 #include "apps/commands/task/file_choice.hpp"
 #include "apps/commands/task/store_usage.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/text.hpp"
+#include "files/changed_inputs.hpp"
 #include "files/file_scan.hpp"
-#include "files/object_reader.hpp"
+#include "files/local_edits.hpp"
 #include "files/tree_placer.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/text/size_text.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -30,31 +32,58 @@ namespace coppice {
 
 namespace {
 
+/// Finds out what is needed to tell which local files have changed since the
+/// submit.
+result<local_edits> find_edit_rules(context& ctx, const file_access& how,
+                                    const get_options& what) {
+  // Allows for the resolution of file times, and for the drift of clocks.
+  constexpr int64_t tick_ms = 10;
+  constexpr int64_t ms_per_drift = 1'000;
+  proto::Request request;
+  request.mutable_get()->add_ids(what.id);
+  request.mutable_get()->set_full(true);
+  request.mutable_get()->set_wants_age(true);
+  auto asked_ms = wall_clock_ms();
+  auto reply = COPPICE_TRY(send_one_request(how, std::move(request)));
+  auto x = COPPICE_TRY(only_task(reply, what.id));
+  local_edits out{what.folder, x.id(), x.submitted_ms(),
+                  x.submitted_ms() + x.age_ms(), what.submitted_ms};
+  if (!out.local_submit_ms && x.has_age_ms())
+    out.local_submit_ms
+      = asked_ms - x.age_ms() - tick_ms - x.age_ms() / ms_per_drift;
+  out.on_kept = [&ctx, folder = out.folder](auto& path, auto& copy) {
+    ctx.complain(quote((folder / path).lexically_normal().string())
+                 + " has changed since the submit; your version is now "
+                 + quote((folder / copy).lexically_normal().string()));
+  };
+  std::vector<std::string> sent;
+  for (auto& input : x.spec().exec().files().inputs())
+    if (what.folder == "." && input.job().empty() && !input.is_row()
+        && stays_inside(input.path()) && !names_task_outputs(input.path(), "."))
+      sent.push_back(input.tree());
+  // Damaged inputs must not keep anybody from their outputs.
+  if (auto inputs = read_merged_manifest(how, sent))
+    out.inputs = std::move(inputs.value());
+  return out;
+}
+
 /// Removes from *xs* the outputs that are identical to uploaded inputs.
 /// Fetching those would undo local edits, moves or deletions made while the
 /// task ran.
-result<manifest> without_untouched(context& ctx, const file_access& how,
-                                   const get_options& what, manifest xs) {
-  auto sent = read_manifests(how, what.sent);
-  if (!sent)
-    return sent.error();
+void drop_untouched(context& ctx, const manifest& inputs, manifest& xs) {
   std::erase_if(xs, [&](auto& x) {
-    const proto::FileEntry* before = nullptr;
-    for (auto& input : sent.value())
-      if (auto* found = find_entry(input, x.path()))
-        before = found;
+    auto* before = find_entry(inputs, x.path());
     if (!before || !is_same_entry(*before, x))
       return false;
     if (struct stat file_info{};
         x.kind() == proto::FileEntry::FILE
-        && ::stat(join_paths(what.folder, x.path()).c_str(), &file_info) == 0
+        && ::stat(x.path().c_str(), &file_info) == 0
         && stamp_of(file_info).written_ns != x.written_ns())
       ctx.complain("warning: " + quote(x.path())
                    + " was changed locally while the task ran, so it is not "
                      "overwritten with the task's older version");
     return true;
   });
-  return xs;
 }
 
 std::string mode_text(const proto::FileEntry& x) {
@@ -95,49 +124,47 @@ result<> print_files(context& ctx, bool json, const manifest& xs) {
   return ok();
 }
 
-/// Returns whether the managers are new enough for the options in *what*.
-bool cluster_supports_get(context& ctx, const get_options& what,
-                          exit_code& code) {
-  return !what.is_checkpoint
-         || ctx.expect_format({changes_format, "--checkpoint"}, code);
-}
-
 exit_code list_outputs(context& ctx, const get_options& what, bool json) {
-  if (auto code = exit_code::success; !cluster_supports_get(ctx, what, code))
-    return code;
   file_transfer transfer{ctx, ""};
   auto print = [&](const manifest& xs) { return print_files(ctx, json, xs); };
   auto chosen = choose_files(ctx, transfer.access(), what, print);
   auto done = chosen ? print(chosen.value().files) : chosen.error();
+  if (done)
+    for (auto& part : chosen.value().unstored)
+      ctx.complain("the files of " + part.name()
+                   + " are only on its node; see 'coppice files " + part.id()
+                   + "'");
   if (done)
     repeat_warning(ctx, what.id);
   return done ? conclude(ctx, what, chosen.value())
               : transfer.fail(done.error());
 }
 
-result<> write_files(context& ctx, const file_access& how,
-                     const get_options& what, file_choice& x) {
-  if (!what.sent.empty()) {
-    auto touched = without_untouched(ctx, how, what, std::move(x.files));
-    if (!touched)
-      return touched.error();
-    x.files = std::move(touched.value());
-  }
-  auto to = target_folder::open(what.folder, {});
-  if (!to)
-    return to.error();
-  auto done = x.data ? replace_file(
-                std::filesystem::path{what.folder} / x.files[0].path(), *x.data)
-              : x.folder ? fetch_folder(how, *x.folder, x.files, to.value())
-                         : place_files(how, x.files, to.value());
-  return done ? to.value().sync() : done;
+/// Writes a checkpoint that has no tree, and adds its time to *x*.
+result<> write_small_checkpoint(const std::filesystem::path& folder,
+                                const target_folder& to, file_choice& x) {
+  auto& entry = x.files[0];
+  const entry_place at{to.top(), entry.path(), ".coppice-part-checkpoint"};
+  auto done = replace_file(folder / at.draft, *x.data);
+  if (struct stat info{}; ::stat((folder / at.draft).c_str(), &info) == 0)
+    entry.set_written_ns(stamp_of(info).written_ns);
+  return done ? to.publish(at, entry.path()) : done;
+}
+
+result<> write_files(const file_access& how, const local_edits& edits,
+                     file_choice& x) {
+  auto to = COPPICE_TRY(target_folder::open(edits.folder, {}));
+  to.make_way = [&](auto& at, auto& path) { return edits.make_way(at, path); };
+  COPPICE_TRY(x.data     ? write_small_checkpoint(edits.folder, to, x)
+              : x.folder ? fetch_folder(how, *x.folder, x.files, to)
+                         : place_files(how, x.files, to));
+  edits.mark_as_fetched(x.files);
+  return to.sync();
 }
 
 result<get_options> read_get_options(const arguments& args) {
-  if (auto okay = expect_words(args, 1, 2, "a task id"); !okay)
-    return okay.error();
-  if (auto okay = expect_task_id(args.words[0]); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 2, "a task id"));
+  COPPICE_TRY(expect_task_id(args.words[0]));
   get_options out{args.words[0], args.words.size() > 1 ? args.words[1] : "",
                   "."};
   if (!stays_inside(out.pattern))
@@ -161,8 +188,7 @@ result<get_options> read_get_options(const arguments& args) {
 result<action> prepare_removal(const arguments& args) {
   if (args.words.size() != 1 || args.has("attempt") || args.has("checkpoint"))
     return usage_error("--remove takes a task id, and frees all its outputs");
-  if (auto okay = expect_task_id(args.words[0]); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_task_id(args.words[0]));
   return with_tasks_to_change(
     {args.words[0]},
     [json = args.has("json")](context& ctx, auto& ids) {
@@ -178,37 +204,31 @@ result<action> prepare_files(const arguments& args) {
     return action{[json = args.has("json")](context& ctx) {
       return show_store(ctx, json);
     }};
-  auto order = read_get_options(args);
-  if (!order)
-    return order.error();
-  return with_tasks(
-    {order.value().id},
-    [what = order.value(), json = args.has("json")](context& ctx, auto& ids) {
-      auto named = what;
-      named.id = ids[0];
-      return list_outputs(ctx, named, json);
-    });
+  auto order = COPPICE_TRY(read_get_options(args));
+  return with_tasks({order.id}, [what = order, json = args.has("json")](
+                                  context& ctx, auto& ids) {
+    auto named = what;
+    named.id = ids[0];
+    return list_outputs(ctx, named, json);
+  });
 }
 
 result<action> prepare_get(const arguments& args) {
-  auto order = read_get_options(args);
-  if (!order)
-    return order.error();
+  auto order = COPPICE_TRY(read_get_options(args));
   if (args.has("to") && args.text("to").empty())
     return usage_error("--to: the name of the folder is missing");
   if (args.has("to"))
-    order.value().folder = args.text("to");
-  order.value().is_quiet = args.has("quiet");
-  order.value().prints_json = args.has("json");
-  return with_tasks({order.value().id},
-                    [what = order.value()](context& ctx, auto& ids) {
-                      auto named = what;
-                      named.id = ids[0];
-                      auto code = get_outputs(ctx, named);
-                      if (code != exit_code::no_cluster)
-                        repeat_warning(ctx, named.id);
-                      return code;
-                    });
+    order.folder = args.text("to");
+  order.is_quiet = args.has("quiet");
+  order.prints_json = args.has("json");
+  return with_tasks({order.id}, [what = order](context& ctx, auto& ids) {
+    auto named = what;
+    named.id = ids[0];
+    auto code = get_outputs(ctx, named);
+    if (code != exit_code::no_cluster)
+      repeat_warning(ctx, named.id);
+    return code;
+  });
 }
 
 void declare_attempt(boost::program_options::options_description& x) {
@@ -216,7 +236,7 @@ void declare_attempt(boost::program_options::options_description& x) {
     "attempt", text_value("N|last"),
     "instead of the outputs, use this attempt's working folder on its node; "
     "the folder is available while the attempt runs, if it did not succeed, or "
-    "for a day if it wrote files that are not outputs")(
+    "if it wrote files that were not stored")(
     "checkpoint", "instead of the outputs, use the checkpoint in the store; "
                   "with --attempt, the one that this attempt saved");
 }
@@ -238,25 +258,31 @@ void declare_get(boost::program_options::options_description& x) {
 } // namespace
 
 exit_code get_outputs(context& ctx, const get_options& what) {
-  if (auto code = exit_code::success; !cluster_supports_get(ctx, what, code))
-    return code;
   file_choice chosen;
   proto::StoredTree all;
   {
     file_transfer transfer{ctx, what.is_quiet        ? ""
                                 : what.is_checkpoint ? "fetching the checkpoint"
                                                      : "fetching outputs"};
+    auto edits = find_edit_rules(ctx, transfer.access(), what);
+    if (!edits)
+      return transfer.fail(edits.error());
     auto write = [&](file_choice& x) {
-      auto written = write_files(ctx, transfer.access(), what, x);
+      if (what.submitted_ms)
+        drop_untouched(ctx, edits.value().inputs, x.files);
+      auto written = write_files(transfer.access(), edits.value(), x);
       all.set_files(all.files() + measure(x.files).files());
       all.set_bytes(all.bytes() + measure(x.files).bytes());
       return written && what.prints_json ? print_files(ctx, true, x.files)
                                          : written;
     };
-    auto found = choose_files(ctx, transfer.access(), what, [&](manifest xs) {
+    auto write_some = [&](manifest xs) {
       file_choice some{std::move(xs)};
       return write(some);
-    });
+    };
+    auto found = what.files
+                   ? result<file_choice>{file_choice{*what.files}}
+                   : choose_files(ctx, transfer.access(), what, write_some);
     auto done = found ? write(found.value()) : found.error();
     if (!done)
       return transfer.fail(done.error());
@@ -267,7 +293,15 @@ exit_code get_outputs(context& ctx, const get_options& what) {
     ctx.complain("fetched " + std::to_string(all.files())
                  + (all.files() == 1 ? " file, " : " files, ")
                  + render_bytes(all.bytes()));
-  return conclude(ctx, what, chosen);
+  auto code = conclude(ctx, what, chosen);
+  for (auto& part : chosen.unstored) {
+    auto own = what;
+    own.id = part.id();
+    own.folder = join_paths(what.folder, part.name());
+    if (auto fetched = get_outputs(ctx, own); fetched != exit_code::success)
+      code = fetched;
+  }
+  return code;
 }
 
 const command files_command_info{
@@ -290,9 +324,12 @@ const command get_command_info{
   .brief = "fetch the output files of a task",
   .synopsis = "[options] ID [PATH]",
   .text
-  = "Downloads the files that 'coppice files' lists, keeping their paths, and\n"
-    "overwrites local files of the same names. If the download is\n"
-    "interrupted, run the command again to resume it.\n"
+  = "Downloads the files that 'coppice files' lists, keeping their paths. "
+    "They\n"
+    "replace local files of the same names, but one that has changed since "
+    "the\n"
+    "submit is kept as NAME.local. If the download is interrupted, run the\n"
+    "command again to resume it.\n"
     "\n"
     "Example: coppice get 1.1.42 out.json --to results\n",
   .declare = declare_get,

@@ -4,11 +4,11 @@
 #pragma once
 
 #include "apps/cli/command.hpp"
+#include "runtime/files/manifest.hpp"
 
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <vector>
 
 namespace coppice {
 
@@ -23,8 +23,8 @@ struct get_options {
   /// Whether it is an error if the task has no outputs. False for a distributed
   /// job that declares outputs but may have no pieces.
   bool must_have_outputs = true;
-  /// Tree ids of the inputs that were uploaded from *folder*, in their order.
-  std::vector<std::string> sent{};
+  /// If this process has submitted the task from *folder*: when it began to.
+  std::optional<int64_t> submitted_ms{};
   /// If set, reads this attempt's folder instead of the outputs; 0 is the
   /// latest.
   std::optional<uint32_t> attempt{};
@@ -33,6 +33,9 @@ struct get_options {
   /// if that is set.
   bool is_checkpoint = false;
   bool prints_json = false;
+
+  /// If set, fetches just these stored files.
+  const manifest* files = nullptr;
 };
 
 /// Fetches the outputs of a task, and prints any errors.

@@ -3,6 +3,7 @@
 
 #include "apps/commands/task/output_printer.hpp"
 
+#include "apps/commands/task/redirected_output.hpp"
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/output/output_reader.hpp"
@@ -19,6 +20,7 @@ public:
   output_printer(context& ctx, output_notes notes)
     : ctx_(ctx),
       notes_(notes),
+      file_(ctx.out, ctx.err),
       shares_terminal_(ctx.out_screen().is_terminal
                        && ctx.err_screen().is_terminal) {
     // nop
@@ -27,8 +29,33 @@ public:
   void print(const output_item& x) {
     switch (x.what) {
       case output_item::kind::data:
-        ctx_.out << x.text << std::flush;
+        file_.write(x.text);
+        if (shares_terminal_)
+          is_mid_line_ = !x.text.ends_with('\n');
+        break;
+      case output_item::kind::errors:
+        ctx_.err << x.text << std::flush;
         is_mid_line_ = !x.text.ends_with('\n');
+        break;
+      case output_item::kind::restart:
+        if (file_.holds_result() && !file_.take_back(x.kept_bytes))
+          flaw_ = x.text
+                  + ", so standard output has the output of more than one "
+                    "attempt; earlier output can be replaced only in a regular "
+                    "file that nothing else writes";
+        break;
+      case output_item::kind::overlap:
+        if (file_.holds_result())
+          flaw_ = x.text
+                  + " has resumed from a checkpoint whose place in the output "
+                    "is unknown, so standard output may have repeated lines";
+        break;
+      case output_item::kind::incomplete_end:
+        if (file_.holds_result() && flaw_.empty())
+          flaw_ = "a part of the output is missing";
+        [[fallthrough]];
+      case output_item::kind::end:
+        file_.commit();
         break;
       case output_item::kind::gap:
         complain(x.missing_bytes == 0
@@ -52,21 +79,30 @@ public:
     ctx_.complain(what);
   }
 
+  /// Reports why standard output is not that of an undisturbed run, if so.
+  exit_code conclude() {
+    if (flaw_.empty())
+      return exit_code::success;
+    complain(flaw_);
+    return exit_code::refused;
+  }
+
 private:
   void note(const std::string& text) {
     end_line();
     ctx_.err << printable(text) << std::endl;
   }
 
-  /// Ends a partial line of output on the terminal, so that a note starts on a
-  /// new line.
+  /// Ends a partial line of output, so that a note starts on a new line.
   void end_line() {
-    if (std::exchange(is_mid_line_, false) && shares_terminal_)
+    if (std::exchange(is_mid_line_, false))
       ctx_.err << '\n';
   }
 
   context& ctx_;
   output_notes notes_;
+  redirected_output file_;
+  std::string flaw_;
   /// Whether both stdout and stderr are terminals.
   bool shares_terminal_;
   bool is_mid_line_ = false;
@@ -93,7 +129,7 @@ exit_code print_all(context& ctx, Reader reader, output_notes notes,
       return exit_code::refused;
     }
     if (step.ends)
-      return exit_code::success;
+      return printer.conclude();
     std::this_thread::sleep_for(step.pause);
   }
 }

@@ -17,8 +17,10 @@ enum class output_notes { none, headings, all };
 
 /// Prints output unchanged on standard output, and reports what is missing.
 /// @param before_print Called after each reply of the cluster; may be null.
-/// @returns `refused` if the end of the output is missing, `usage` if it cannot
-///          be written.
+/// @returns `refused` if the end of the output is missing or, with
+/// `from_first`,
+///          if a file or pipe did not get the output of an undisturbed run;
+///          `usage` if the output cannot be written.
 exit_code print_output(context& ctx, output_order order, output_notes notes,
                        const std::function<void()>& before_print = nullptr);
 

@@ -6,7 +6,7 @@
 #include "apps/commands/task/change.hpp"
 #include "apps/commands/task/exec_spec.hpp"
 #include "runtime/fill/placeholders.hpp"
-#include "storage/tables/formats.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <string>
@@ -38,6 +38,9 @@ void declare_retry(po::options_description& x) {
     "only", text_value("JOB[,...]"),
     "for a run of a flow: rerun only these jobs")(
     "latest", "for a run of a flow: use the flow's current definition")(
+    "reuse", text_value("JOB[,...]"),
+    "with --latest: keep the finished work of these jobs although they have "
+    "changed; '*' means all")(
     "keep-progress", "with --latest: jobs that have changed keep their "
                      "checkpoints and finished pieces")(
     "fresh", "drop the task's checkpoints, so that it starts from scratch; "
@@ -45,14 +48,11 @@ void declare_retry(po::options_description& x) {
   declare_changeable(x);
 }
 
-void add_job_names(std::string_view text, proto::RetryRequest& out) {
-  for (size_t at = 0; at <= text.size();) {
-    auto end = std::min(text.find(',', at), text.size());
-    auto name = without_blanks(text.substr(at, end - at));
-    if (!name.empty())
-      out.add_jobs(std::string{name});
-    at = end + 1;
-  }
+void add_job_names(std::string_view text,
+                   google::protobuf::RepeatedPtrField<std::string>& out) {
+  for (auto part : split(text, ','))
+    if (auto name = trim(part, " \t"); !name.empty())
+      *out.Add() = name;
 }
 
 /// Retries one run after the other; a refusal does not stop the rest.
@@ -61,23 +61,18 @@ exit_code retry_with_latest(context& ctx, const task_change<retried_item>& what,
                             const arguments& args) {
   auto code = exit_code::success;
   auto json = args.has("json");
-  auto keeps = args.has("keep-progress");
-  if (!ctx.expect_format(keeps ? format_need{changes_format, "--keep-progress"}
-                               : format_need{scripts_format, "--latest"},
-                         code))
-    return code;
   for (auto& id : ids) {
     proto::Request request;
     auto& x = *request.mutable_retry_latest();
     x.set_id(id);
-    x.set_keep_progress(keeps);
+    x.set_keep_progress(args.has("keep-progress"));
+    add_job_names(args.text("reuse"), *x.mutable_reuse());
     *x.mutable_jobs() = what.request.retry().jobs();
     x.set_how(what.request.retry().how());
-    proto::Reply reply;
-    auto own = exit_code::success;
-    if (!ctx.ask(std::move(request), reply, own) && own != exit_code::refused)
-      return own;
-    if (own == exit_code::refused || !print_changes(ctx, what, reply, json))
+    auto reply = ctx.ask(std::move(request));
+    if (!reply && reply.error() != exit_code::refused)
+      return reply.error();
+    if (!reply || !print_changes(ctx, what, reply.value(), json))
       code = exit_code::refused;
   }
   return code;
@@ -88,14 +83,7 @@ result<action> prepare_fresh_retry(const arguments& args,
   if (args.has("from") || args.has("only") || args.has("latest"))
     return usage_error("--fresh is for single tasks; name a job as RUN/JOB");
   what.request.mutable_retry()->set_fresh(true);
-  auto retry = prepare_change<retried_item>(args, what);
-  if (!retry)
-    return retry;
-  return action{[retry = retry.value()](context& ctx) {
-    auto code = exit_code::success;
-    return ctx.expect_format({resume_format, "--fresh"}, code) ? retry(ctx)
-                                                               : code;
-  }};
+  return prepare_change<retried_item>(args, what);
 }
 
 result<action> prepare_with_options(const arguments& args,
@@ -122,13 +110,13 @@ arguments with_ids_after_dashes(arguments x) {
 
 result<action> prepare_retry(const arguments& given) {
   auto args = with_ids_after_dashes(given);
-  if (args.has("keep-progress") && !args.has("latest"))
-    return usage_error("--keep-progress only works with --latest");
-  auto change = spec_change(args);
-  if (!change)
-    return change.error();
-  if (!change.value().options().empty())
-    return prepare_with_options(args, std::move(change.value()));
+  for (auto* option : {"keep-progress", "reuse"})
+    if (args.has(option) && !args.has("latest"))
+      return usage_error("--" + std::string{option}
+                         + " only works with --latest");
+  auto change = COPPICE_TRY(spec_change(args));
+  if (!change.options().empty())
+    return prepare_with_options(args, std::move(change));
   if (args.has("from") && args.has("only"))
     return usage_error("--from and --only contradict each other");
   task_change<retried_item> what{
@@ -137,7 +125,7 @@ result<action> prepare_retry(const arguments& given) {
   auto& request = *what.request.mutable_retry();
   for (auto* option : {"from", "only"})
     if (args.has(option)) {
-      add_job_names(args.text(option), request);
+      add_job_names(args.text(option), *request.mutable_jobs());
       if (request.jobs().empty() || args.words.size() > 1)
         return usage_error("--" + std::string{option}
                            + (request.jobs().empty()
@@ -150,11 +138,9 @@ result<action> prepare_retry(const arguments& given) {
     return prepare_fresh_retry(args, std::move(what));
   if (!args.has("latest"))
     return prepare_change<retried_item>(args, what);
-  auto ids = task_ids(args, 1);
-  if (!ids)
-    return ids.error();
+  auto ids = COPPICE_TRY(task_ids(args, 1));
   return with_tasks_to_change(
-    ids.value(),
+    ids,
     [what, args](context& ctx, auto& found) {
       return retry_with_latest(ctx, what, found, args);
     },
@@ -174,7 +160,8 @@ const command retry_command_info{
     "\n"
     "In a run of a flow, only jobs that are not up to date run again, as in\n"
     "make. The run keeps its original flow definition unless you add\n"
-    "--latest.\n"
+    "--latest. That also checks all jobs with 'reuse' again. If another job\n"
+    "has changed since it finished, name it with --from or --reuse.\n"
     "\n"
     "Example: coppice retry 1.1.42\n"
     "         coppice retry 1.1.42 --ram 16G\n"

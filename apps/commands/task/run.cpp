@@ -5,6 +5,7 @@
 #include "apps/cli/job_names.hpp"
 #include "apps/cli/local_inputs.hpp"
 #include "apps/commands/task/exec_spec.hpp"
+#include "apps/commands/task/file_choice.hpp"
 #include "apps/commands/task/follow_run.hpp"
 #include "apps/commands/task/get.hpp"
 #include "apps/commands/task/node_warnings.hpp"
@@ -13,14 +14,13 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
-#include "runtime/files/file_paths.hpp"
 #include "runtime/fill/item_fields.hpp"
 #include "runtime/flow/task_warnings.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_resources.hpp"
 
 #include <algorithm>
-#include <vector>
 
 namespace coppice {
 
@@ -32,8 +32,7 @@ struct run_command_options {
   bool follow = false;
   bool json = false;
   bool quiet = false;
-  /// See `set_table`.
-  std::string note{};
+  table_option table{};
 };
 
 /// Prints the finished task as JSON.
@@ -41,9 +40,7 @@ exit_code print_task(context& ctx, const std::string& id, exit_code outcome) {
   proto::Request request;
   request.mutable_get()->add_ids(id);
   request.mutable_get()->set_full(true);
-  proto::Reply reply;
-  if (!ctx.ask(std::move(request), reply, outcome))
-    return outcome;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   for (auto& item : reply.get().items())
     ctx.out << to_json(item.task()) << "\n";
   return outcome;
@@ -58,27 +55,23 @@ void warn_of_placeholders(context& ctx, const proto::TaskSpec& x) {
 }
 
 /// Submits the task and prints its id.
-/// @returns Whether it was accepted; if not, *code* is set.
-bool submit_run(context& ctx, run_command_options what,
-                proto::SubmitReply::Item& item, exit_code& code) {
+cli_result<proto::SubmitReply::Item> submit_run(context& ctx,
+                                                run_command_options what) {
   if (what.spec.product().empty())
     what.spec.set_product(ctx.connection().product);
   if (what.spec.idempotency_key().empty())
     what.spec.set_idempotency_key(make_idempotency_key());
-  if (!what.quiet && !what.note.empty())
-    ctx.complain(what.note);
+  if (!what.quiet && !what.table.note.empty())
+    ctx.complain(what.table.note);
   if (!what.quiet)
     warn_of_placeholders(ctx, what.spec);
   warn_of_slurm_directives(ctx, what.spec);
-  if (!ctx.expect_format(format_needed_by(what.spec), code))
-    return false;
-  if (!start_with_items(ctx, what.spec, item, code))
-    return false;
+  auto item = COPPICE_TRY(start_with_items(ctx, what.spec));
   if (!what.quiet)
     (what.follow ? ctx.err : ctx.out)
       << (what.json ? to_json(item) : item.id()) << std::endl;
   warn_of_nodes(ctx, what.spec, what.quiet);
-  return true;
+  return item;
 }
 
 /// Completes the spec with the ids of its dependencies and of its input files.
@@ -86,39 +79,43 @@ exit_code complete_run(context& ctx, run_command_options& what) {
   if (auto code = resolve_dependencies(ctx, what.spec);
       code != exit_code::success)
     return code;
-  return local_inputs{what.quiet}.store(ctx, what.spec, ".",
-                                        effective_product(what.spec));
+  return local_inputs{what.quiet}.store(
+    ctx, what.spec, ".", effective_product(what.spec), what.table.sheet.get());
 }
 
-exit_code follow_to_end(context& ctx, const run_command_options& what,
-                        std::string& id) {
+struct followed_task {
+  exit_code code = follow_failed;
+  /// Empty if it was not accepted.
+  std::string id{};
+  bool has_succeeded = false;
+};
+
+followed_task follow_to_end(context& ctx, run_command_options what) {
   // Catch Ctrl-C before submitting, so that an interrupt always cancels the
   // task.
   run_follower follower{ctx};
-  proto::SubmitReply::Item item;
-  if (auto unused = exit_code::success; !submit_run(ctx, what, item, unused))
-    return follow_failed;
-  id = item.id();
-  auto code = follower.follow(id, what.quiet);
-  // The output of rank 0 has no warning about the files of other ranks.
-  if (what.spec.exec().nodes() > 1)
-    repeat_warning(ctx, id);
-  return code;
+  if (!follower.prepare(what.spec))
+    return {};
+  auto submitted = submit_run(ctx, what);
+  if (!submitted)
+    return {};
+  auto& item = submitted.value();
+  auto code = follower.follow(item.id(), what.quiet);
+  return {code, item.id(), follower.has_succeeded()};
 }
 
 exit_code run_followed(context& ctx, run_command_options what) {
+  auto began_ms = wall_clock_ms();
   if (complete_run(ctx, what) != exit_code::success)
     return follow_failed;
-  std::vector<std::string> sent;
-  for (auto& x : what.spec.exec().files().inputs())
-    if (x.job().empty() && stays_inside(x.path()))
-      sent.push_back(x.tree());
-  std::string id;
-  auto code = follow_to_end(ctx, what, id);
-  if (code != exit_code::success && !id.empty())
+  auto [code, id, has_succeeded] = follow_to_end(ctx, what);
+  if (!has_succeeded && !id.empty())
     hint_at_unsent_file(ctx, id, what.spec);
-  if (code != exit_code::success || what.spec.exec().files().outputs().empty()
-      || get_outputs(ctx, {id, "", ".", what.quiet, false, sent})
+  if (has_succeeded && !what.quiet
+      && what.spec.exec().files().outputs().empty())
+    name_undeclared_files(ctx, id);
+  if (!has_succeeded || what.spec.exec().files().outputs().empty()
+      || get_outputs(ctx, {id, "", ".", what.quiet, false, began_ms})
            == exit_code::success)
     return code;
   ctx.complain("the task has succeeded; for its outputs: coppice get " + id);
@@ -126,10 +123,10 @@ exit_code run_followed(context& ctx, run_command_options what) {
 }
 
 exit_code run(context& ctx, run_command_options what) {
-  proto::SubmitReply::Item item;
   auto code = complete_run(ctx, what);
-  if (code != exit_code::success || !submit_run(ctx, what, item, code))
+  if (code != exit_code::success)
     return code;
+  auto item = COPPICE_TRY(submit_run(ctx, what));
   if (!what.wait && !what.quiet)
     warn_of_unsent_argument(ctx, what.spec);
   if (!what.wait)
@@ -144,13 +141,11 @@ exit_code run(context& ctx, run_command_options what) {
 }
 
 result<action> prepare_run(const arguments& args) {
-  auto spec = exec_spec(args);
-  auto note = spec ? set_table(args, spec.value()) : spec.error();
-  if (!note)
-    return note.error();
-  run_command_options what{std::move(spec.value()), args.has("wait"),
-                           args.has("follow"),      args.has("json"),
-                           args.has("quiet"),       note.value()};
+  auto spec = COPPICE_TRY(exec_spec(args));
+  auto table = COPPICE_TRY(set_table(args, spec));
+  run_command_options what{std::move(spec),    args.has("wait"),
+                           args.has("follow"), args.has("json"),
+                           args.has("quiet"),  table};
   if (what.quiet && what.json)
     return usage_error("--quiet and --json contradict each other");
   if (what.follow && what.json)

@@ -13,8 +13,8 @@
 #include "runtime/spec/item_table.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>
@@ -34,22 +34,8 @@ constexpr size_t max_input_file_bytes = 256 << 20;
 /// The highest `task.max_payload` that a cluster can have.
 constexpr size_t max_inline_spec_bytes = 16 << 20;
 
-/// Moves the items of *spec* to the file store, if the cluster has one.
+/// Moves the items of *spec* to the file store.
 exit_code store_long_list(context& ctx, proto::TaskSpec& spec) {
-  proto::Request request;
-  request.mutable_managers();
-  proto::Reply reply;
-  if (auto code = exit_code::success; !ctx.ask(std::move(request), reply, code))
-    return code;
-  // A cluster without a file store may still accept the spec, if its
-  // task.max_payload is high enough. A new cluster briefly reports the first
-  // format, so that format does not count as old.
-  if (auto format = reply.managers().format();
-      format != first_tables_format && format < files_format)
-    return exit_code::success;
-  if (auto code = exit_code::success;
-      !ctx.expect_format({files_format, "this many --split items"}, code))
-    return code;
   file_transfer transfer{ctx, "", effective_product(spec)};
   auto done = check_items(spec.split());
   if (done)
@@ -94,7 +80,7 @@ proto::Request submit_request(const proto::TaskSpec& spec) {
 }
 
 /// Returns whether a submit was refused for its size. There is no error code
-/// for this, but managers of all versions name the option in the message.
+/// for this, but managers name the option in the message.
 bool is_too_large(const proto::SubmitReply& x) {
   return x.items_size() == 1
          && x.items(0).error().message().find("task.max_payload in the config")
@@ -111,7 +97,8 @@ void declare_split_options(boost::program_options::options_description& x) {
       "{{piece}} counts from 0, and {{item}} is the number or line");
   add("table", text_value("FILE"),
       "run once for each row of a CSV file; {{item.NAME}} is the cell in the "
-      "column NAME, and $COPPICE_ITEM is the row as JSON");
+      "column NAME, also in --input, and $COPPICE_ITEM is the row as JSON");
+  declare_table_comments(x);
   add("max-failed", text_value("N|N%"),
       "with --split or --table: how many pieces may fail (default 0)");
   add("keep-going",
@@ -148,43 +135,60 @@ result<> set_split(const arguments& args, proto::TaskSpec& spec) {
     split.set_count(static_cast<uint32_t>(count.value()));
     return ok();
   }
-  auto text = read_input("--split", what.substr(1));
-  if (!text)
-    return text.error();
-  if (auto okay = read_items(text.value(), split); !okay)
+  auto text
+    = COPPICE_TRY(read_text_input("--split", what.substr(1), nul_items::yes));
+  if (auto okay = read_items(text, split); !okay)
     return usage_error("--split: " + okay.error().message);
   return ok();
 }
 
-result<std::string> set_table(const arguments& args, proto::TaskSpec& spec) {
-  if (!args.has("table"))
-    return args.text("split").starts_with('@') ? suggest_table(spec.split())
-                                               : "";
-  auto file = args.text("table");
-  auto bytes = read_input("--table", file);
-  if (!bytes)
-    return bytes;
-  auto table = read_table_for(spec, bytes.value());
-  if (!table)
-    return usage_error("--table: " + quote(file) + ' ' + table.error().message);
-  auto note = quote(file) + " has " + describe_table(table.value());
-  spec.mutable_split()->mutable_items()->Swap(table.value().mutable_rows());
-  return note;
+void declare_table_comments(boost::program_options::options_description& x) {
+  x.add_options()("table-comments",
+                  "skip the lines of a table that begin with #, even if they "
+                  "are as wide as its rows")("no-table-comments",
+                                             "read such lines like all others");
 }
 
-bool start_with_items(context& ctx, proto::TaskSpec spec,
-                      proto::SubmitReply::Item& out, exit_code& code) {
+result<std::optional<bool>> table_comments(const arguments& args) {
+  auto skips = args.has("table-comments");
+  if (skips != args.has("no-table-comments"))
+    return std::optional{skips};
+  if (skips)
+    return usage_error(
+      "--table-comments and --no-table-comments contradict each other");
+  return std::optional<bool>{};
+}
+
+result<table_option> set_table(const arguments& args, proto::TaskSpec& spec) {
+  auto comments = COPPICE_TRY(table_comments(args));
+  if (!args.has("table") && comments.has_value())
+    return usage_error("--[no-]table-comments only works with --table");
+  if (!args.has("table"))
+    return table_option{
+      args.text("split").starts_with('@') ? suggest_table(spec.split()) : ""};
+  auto file = args.text("table");
+  auto text = COPPICE_TRY(read_text_input("--table", file));
+  auto sheet = local_sheet::read(text, file, {&spec}, {.comments = comments});
+  if (!sheet)
+    return usage_error("--table: " + sheet.error().message);
+  auto& table = sheet.value().table();
+  auto note = quote(file) + " has " + describe_table(table);
+  spec.mutable_split()->mutable_items()->Swap(table.mutable_rows());
+  return table_option{note,
+                      std::make_shared<local_sheet>(std::move(sheet.value()))};
+}
+
+cli_result<proto::SubmitReply::Item> start_with_items(context& ctx,
+                                                      proto::TaskSpec spec) {
   auto has_items = spec.split().items_size() > 0;
   if (!has_items || spec.ByteSizeLong() <= max_inline_spec_bytes) {
-    proto::Reply reply;
-    if (!ctx.ask(submit_request(spec), reply, code))
-      return false;
+    auto reply = COPPICE_TRY(ctx.ask(submit_request(spec)));
     if (!has_items || !is_too_large(reply.submit()))
-      return is_accepted(ctx, reply.submit(), out, code);
+      return take_accepted(ctx, reply.submit());
   }
-  code = store_long_list(ctx, spec);
-  return code == exit_code::success
-         && start_task(ctx, submit_request(spec), out, code);
+  if (auto code = store_long_list(ctx, spec); code != exit_code::success)
+    return code;
+  return start_task(ctx, submit_request(spec));
 }
 
 result<std::string> read_input(const std::string& option,
@@ -215,6 +219,12 @@ result<std::string> read_input(const std::string& option,
       return usage_error(option + ": " + quote(name)
                          + " is too large to be a part of a task");
   }
+}
+
+result<std::string> read_text_input(const std::string& option,
+                                    const std::string& name, nul_items list) {
+  auto bytes = COPPICE_TRY(read_input(option, name));
+  return read_user_text(std::move(bytes), option + ": " + quote(name), list);
 }
 
 } // namespace coppice

@@ -5,12 +5,16 @@
 
 #include "apps/cli/arguments.hpp"
 #include "apps/cli/command.hpp"
+#include "apps/cli/local_sheet.hpp"
 #include "proto/api.pb.h"
 #include "proto/task.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <boost/program_options/options_description.hpp>
 
+#include <memory>
+#include <optional>
 #include <string>
 
 namespace coppice {
@@ -22,9 +26,22 @@ void declare_split_options(boost::program_options::options_description& x);
 /// `--split` names.
 result<> set_split(const arguments& args, proto::TaskSpec& spec);
 
+/// Declares `--table-comments` and its opposite.
+void declare_table_comments(boost::program_options::options_description& x);
+
+/// Returns what those options say; `nullopt` if neither is given.
+result<std::optional<bool>> table_comments(const arguments& args);
+
+/// What `set_table` has found.
+struct table_option {
+  /// A line for the user about the file of items; may be empty.
+  std::string note{};
+  /// Null without `--table`.
+  std::shared_ptr<local_sheet> sheet{};
+};
+
 /// Puts the rows of `--table` into a spec that is complete otherwise.
-/// @returns A line for the user about the file of items; may be empty.
-result<std::string> set_table(const arguments& args, proto::TaskSpec& spec);
+result<table_option> set_table(const arguments& args, proto::TaskSpec& spec);
 
 /// Reads a file. `-` is the standard input, read through its existing
 /// descriptor: it may be a socket or belong to another user, and part of it may
@@ -33,9 +50,14 @@ result<std::string> set_table(const arguments& args, proto::TaskSpec& spec);
 result<std::string> read_input(const std::string& option,
                                const std::string& name);
 
+/// Like `read_input`, followed by `read_user_text`.
+result<std::string> read_text_input(const std::string& option,
+                                    const std::string& name,
+                                    nul_items list = nul_items::no);
+
 /// Like `start_task`. Items that do not fit into the spec go to the store of
-/// files. That is the second choice, since older workers cannot run such a job.
-bool start_with_items(context& ctx, proto::TaskSpec spec,
-                      proto::SubmitReply::Item& out, exit_code& code);
+/// files.
+cli_result<proto::SubmitReply::Item> start_with_items(context& ctx,
+                                                      proto::TaskSpec spec);
 
 } // namespace coppice

@@ -8,7 +8,6 @@
 #include "apps/render/text.hpp"
 #include "files/output_removal.hpp"
 #include "runtime/text/size_text.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <map>
@@ -40,14 +39,11 @@ std::string render_file_usage(proto::FilesHead x,
 exit_code show_store(context& ctx, bool json) {
   proto::Request request;
   request.mutable_read_files();
-  proto::Reply reply;
-  auto code = exit_code::success;
-  if (!ctx.ask(request, reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(request));
   auto x = reply.read_files().head();
   if (json) {
     ctx.out << to_json(x) << '\n';
-    return code;
+    return exit_code::success;
   }
   ctx.out << render_bytes(x.own_bytes()) << " on the managers, "
           << render_bytes(x.bucket_bytes()) << " in buckets\n";
@@ -55,15 +51,14 @@ exit_code show_store(context& ctx, bool json) {
     ctx.out << "the managers can store up to "
             << render_bytes(x.max_own_bytes()) << '\n';
   request.mutable_products();
-  if (!x.products().empty() && ctx.ask(request, reply, code))
-    ctx.out << '\n' << render_file_usage(x, reply.products());
-  return code;
+  if (x.products().empty())
+    return exit_code::success;
+  reply = COPPICE_TRY(ctx.ask(request));
+  ctx.out << '\n' << render_file_usage(x, reply.products());
+  return exit_code::success;
 }
 
 exit_code free_outputs(context& ctx, const std::string& id, bool json) {
-  if (auto code = exit_code::success;
-      !ctx.expect_format({chunks_format, "--remove"}, code))
-    return code;
   file_transfer transfer{ctx, ""};
   auto removed = remove_outputs(transfer.access(), id);
   if (!removed) {

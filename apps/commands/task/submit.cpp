@@ -65,10 +65,7 @@ exit_code submit(context& ctx, const submit_order& what) {
 }
 
 result<action> prepare_submit(const arguments& args) {
-  if (auto okay
-      = expect_words(args, 1, 1, "the file (- is the standard input)");
-      !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 1, 1, "the file (- is the standard input)"));
   if (args.has("quiet") && args.has("json"))
     return usage_error("--quiet and --json contradict each other");
   submit_order what{args.words[0], submit_output::ids, args.has("wait")};

@@ -45,10 +45,8 @@ exit_code show_some(context& ctx, std::span<const std::string> ids,
   request.set_stale(how.stale);
   request.mutable_get()->mutable_ids()->Add(ids.begin(), ids.end());
   request.mutable_get()->set_full(true);
-  proto::Reply reply;
   auto code = exit_code::success;
-  if (!ctx.ask(std::move(request), reply, code))
-    return code;
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
   ctx.note_age(reply);
   for (auto& item : reply.get().items()) {
     if (item.has_error()) {
@@ -81,13 +79,10 @@ exit_code show(context& ctx, const std::vector<std::string>& ids,
 }
 
 result<action> prepare_task(const arguments& args) {
-  auto ids = task_ids(args, 1);
-  if (!ids)
-    return ids.error();
+  auto ids = COPPICE_TRY(task_ids(args, 1));
   task_order how{args.has("json"), args.has("stale")};
   return with_tasks(
-    ids.value(),
-    [how](context& ctx, auto& found) { return show(ctx, found, how); },
+    ids, [how](context& ctx, auto& found) { return show(ctx, found, how); },
     how.stale);
 }
 

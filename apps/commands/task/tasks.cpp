@@ -13,7 +13,6 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <set>
 
@@ -67,30 +66,14 @@ void print(context& ctx, const task_list_options& what,
 }
 
 exit_code list(context& ctx, task_list_options what) {
-  if (auto code = exit_code::success;
-      (what.request.mine() || !what.request.owner().empty()) && !what.stale
-      && !ctx.expect_format({sharing_format, "owners"}, code))
-    return code;
   for (auto first = true;; first = false) {
     proto::Request request;
     *request.mutable_list() = what.request;
     request.set_stale(what.stale);
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (!find_tasks(ctx, std::move(request), what.request.limit(), reply, code))
-      return code;
-    if (reply.list().newest_first() != what.request.newest_first()) {
-      ctx.complain("a manager runs an earlier version, which supports neither "
-                   "--newest nor --since");
-      return exit_code::refused;
-    }
+    auto reply
+      = COPPICE_TRY(find_tasks(ctx, std::move(request), what.request.limit()));
     if (first)
       ctx.note_age(reply);
-    if (first && what.request.by_end() && !reply.list().by_end()
-        && !reply.list().tasks().empty())
-      ctx.complain(
-        "the tasks are sorted by submit time instead of end time, until all "
-        "managers have run this version for cluster.upgrade_after");
     if (first || !reply.list().tasks().empty())
       print(ctx, what, reply.list());
     // A heading without rows would look as if something was missing.
@@ -125,9 +108,7 @@ exit_code show_overview(context& ctx) {
     request.mutable_list()->mutable_states()->Add(states.begin(), states.end());
     request.mutable_list()->set_wants_total(states.empty());
     auto limit = states.size() > 1 ? SIZE_MAX : rows;
-    if (auto code = exit_code::success;
-        !find_tasks(ctx, request, limit, latest, code))
-      return code;
+    latest = COPPICE_TRY(find_tasks(ctx, request, limit));
     has_more |= !latest.list().next().empty();
     for (auto& x : latest.list().tasks())
       if (ids.insert(x.id()).second && shown.size() < limit)
@@ -146,8 +127,7 @@ exit_code show_overview(context& ctx) {
 }
 
 result<action> prepare_tasks(const arguments& args) {
-  if (auto okay = expect_words(args, 0, 0, ""); !okay)
-    return okay.error();
+  COPPICE_TRY(expect_words(args, 0, 0, ""));
   if (std::ranges::none_of(std::array{"product", "owner", "mine", "name",
                                       "state", "after", "limit", "of", "failed",
                                       "all", "newest", "since", "json",
@@ -158,10 +138,9 @@ result<action> prepare_tasks(const arguments& args) {
   what.all = args.has("all");
   what.json = args.has("json");
   what.stale = args.has("stale");
-  auto limit = args.number("limit", what.all ? 1'000 : 100, 1, 1'000);
-  if (!limit)
-    return limit.error();
-  what.request.set_limit(static_cast<uint32_t>(limit.value()));
+  auto limit
+    = COPPICE_TRY(args.number("limit", what.all ? 1'000 : 100, 1, 1'000));
+  what.request.set_limit(static_cast<uint32_t>(limit));
   what.request.set_product(args.text("product"));
   if (args.has("mine") && args.has("owner"))
     return usage_error("--mine and --owner contradict each other");
@@ -182,13 +161,11 @@ result<action> prepare_tasks(const arguments& args) {
   if (auto okay = check_output_name(args.text("after"));
       !okay && args.has("after"))
     return usage_error("--after: " + okay.error().message);
-  auto since
-    = args.duration("since", std::chrono::milliseconds{1}, max_stated_duration);
-  if (!since)
-    return since.error();
-  if (since.value())
-    what.request.set_max_age_ms(since.value()->count());
-  what.request.set_newest_first(since.value() || args.has("newest"));
+  auto since = COPPICE_TRY(
+    args.duration("since", std::chrono::milliseconds{1}, max_stated_duration));
+  if (since)
+    what.request.set_max_age_ms(since->count());
+  what.request.set_newest_first(since || args.has("newest"));
   if (what.request.newest_first() && args.has("of"))
     return usage_error("--of lists pieces in their own order, so it cannot be "
                        "combined with --newest or --since");

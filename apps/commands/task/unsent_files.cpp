@@ -7,8 +7,7 @@
 #include "runtime/files/file_paths.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/text/spelling.hpp"
-
-#include <boost/algorithm/string.hpp>
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <filesystem>
@@ -69,11 +68,8 @@ void hint_at_unsent_file(context& ctx, const std::string& id,
   auto task = reply ? only_task(reply.value(), id) : reply.error();
   if (!task || !std::regex_search(task.value().cause(), missing))
     return;
-  std::vector<std::string> words;
-  boost::algorithm::split(words, task.value().cause(),
-                          boost::algorithm::is_any_of(" '\"`:,()"));
-  for (auto& word : words)
-    if (auto path = std::regex_replace(word, folder, "");
+  for (auto word : split_words(task.value().cause(), " '\"`:,()"))
+    if (auto path = std::regex_replace(std::string{word}, folder, "");
         is_unsent(spec.exec(), path))
       return print_hint(ctx, "", path);
 }

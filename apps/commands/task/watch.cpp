@@ -161,10 +161,7 @@ private:
     proto::Request request;
     request.mutable_get()->mutable_ids()->Add(ids.begin(), ids.end());
     request.mutable_get()->set_wait_ms(static_cast<uint32_t>(wait.count()));
-    proto::Reply reply;
-    auto code = exit_code::success;
-    if (!ctx_.ask(std::move(request), reply, code))
-      return code;
+    auto reply = COPPICE_TRY(ctx_.ask(std::move(request)));
     if (std::exchange(troubled_, false))
       view_.news("connected again");
     for (auto& item : reply.get().items()) {
@@ -177,7 +174,7 @@ private:
       if (prints_json_ && !news.empty())
         ctx_.out << to_json(item.task()) << '\n' << std::flush;
     }
-    return code;
+    return exit_code::success;
   }
 
   context& ctx_;
@@ -198,10 +195,7 @@ exit_code watch_as_json(context& ctx, const std::vector<std::string>& ids) {
 
 exit_code watch(context& ctx, std::vector<std::string> ids, bool json) {
   if (ids.empty()) {
-    proto::Reply reply;
-    if (auto code = exit_code::success;
-        !find_tasks(ctx, unfinished_tasks(), SIZE_MAX, reply, code))
-      return code;
+    auto reply = COPPICE_TRY(find_tasks(ctx, unfinished_tasks(), SIZE_MAX));
     for (auto& x : reply.list().tasks())
       ids.push_back(x.id());
     if (ids.empty()) {
@@ -219,37 +213,32 @@ void declare_watch(boost::program_options::options_description& x) {
 }
 
 result<action> prepare_watch(const arguments& args) {
-  auto ids = task_ids(args, 0);
-  if (!ids)
-    return ids.error();
-  return with_tasks(ids.value(),
-                    [json = args.has("json")](context& ctx, auto& found) {
-                      return watch(ctx, found, json);
-                    });
+  auto ids = COPPICE_TRY(task_ids(args, 0));
+  return with_awaited_tasks(
+    ids, [json = args.has("json")](context& ctx, auto& found) {
+      return watch(ctx, found, json);
+    });
 }
 
 } // namespace
 
-bool start_task(context& ctx, proto::Request request,
-                proto::SubmitReply::Item& out, exit_code& code) {
-  proto::Reply reply;
-  return ctx.ask(std::move(request), reply, code)
-         && is_accepted(ctx, reply.submit(), out, code);
+cli_result<proto::SubmitReply::Item> start_task(context& ctx,
+                                                proto::Request request) {
+  auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
+  return take_accepted(ctx, reply.submit());
 }
 
-bool is_accepted(context& ctx, const proto::SubmitReply& reply,
-                 proto::SubmitReply::Item& out, exit_code& code) {
+cli_result<proto::SubmitReply::Item>
+take_accepted(context& ctx, const proto::SubmitReply& reply) {
   if (reply.items_size() != 1) {
     ctx.complain("the node's answer does not match the request");
-    code = exit_code::no_cluster;
-    return false;
+    return exit_code::no_cluster;
   }
-  out = reply.items(0);
+  auto& out = reply.items(0);
   if (!out.has_error())
-    return true;
+    return out;
   ctx.complain(out.error().message());
-  code = exit_code::refused;
-  return false;
+  return exit_code::refused;
 }
 
 exit_code watch_tasks(context& ctx, const std::vector<std::string>& ids,

@@ -12,13 +12,12 @@
 namespace coppice {
 
 /// Submits one task, and reports the reason if it is not accepted.
-/// @returns Whether it was accepted; if not, *code* is set.
-bool start_task(context& ctx, proto::Request request,
-                proto::SubmitReply::Item& out, exit_code& code);
+cli_result<proto::SubmitReply::Item> start_task(context& ctx,
+                                                proto::Request request);
 
 /// The part of `start_task` that reads the reply.
-bool is_accepted(context& ctx, const proto::SubmitReply& reply,
-                 proto::SubmitReply::Item& out, exit_code& code);
+cli_result<proto::SubmitReply::Item>
+take_accepted(context& ctx, const proto::SubmitReply& reply);
 
 /// Shows the progress of tasks until all have ended, through restarts of the
 /// node.

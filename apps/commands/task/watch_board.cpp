@@ -27,24 +27,6 @@ layout layout_for(size_t columns) {
   return {0, false};
 }
 
-std::string failure_line(const proto::Task& x, unix_ms now) {
-  auto line = x.id() + " " + render_standing(x, now);
-  if (!x.cause().empty())
-    line += ": " + printable(x.cause());
-  else if (x.has_error())
-    line += ": " + render_error(x.error());
-  if (!x.cause_path().empty())
-    return line + "; for its output: coppice logs " + printable(x.cause_path());
-  // Without an attempt it was cancelled before it could write any output.
-  if (x.has_jobs())
-    line += "; for its jobs: coppice flow status " + x.id();
-  else if (x.has_pieces())
-    line += "; for those: coppice tasks --of " + x.id() + " --state failed";
-  else if (x.attempt() > 0)
-    line += "; for its output: coppice logs " + x.id();
-  return line;
-}
-
 /// Renders the bar, if there is room for one, and the percentage.
 std::string gauge(double percent, size_t bar_width) {
   auto bar = render_bar(percent, bar_width);
@@ -226,6 +208,24 @@ std::string watch_board::pace(const row& x, unix_ms now) {
   return fmt::format("{:.{}f}%/min, {} left", per_minute,
                      per_minute < 10 ? 1 : 0,
                      render_duration(static_cast<int64_t>(left)));
+}
+
+std::string failure_line(const proto::Task& x, unix_ms now) {
+  auto line = x.id() + " " + render_standing(x, now);
+  if (!x.cause().empty())
+    line += ": " + printable(x.cause());
+  else if (x.has_error())
+    line += ": " + render_error(x.error());
+  if (!x.cause_path().empty())
+    return line + "; for its output: coppice logs " + printable(x.cause_path());
+  // Without an attempt it was cancelled before it could write any output.
+  if (x.has_jobs())
+    line += "; for its jobs: coppice flow status " + x.id();
+  else if (x.has_pieces())
+    line += "; for those: coppice tasks --of " + x.id() + " --state failed";
+  else if (x.attempt() > 0)
+    line += "; for its output: coppice logs " + x.id();
+  return line;
 }
 
 std::string render_watched(const proto::Task& x, size_t columns,

@@ -89,6 +89,9 @@ private:
   std::map<std::string, size_t> index_;
 };
 
+/// Renders why a task has not succeeded, and how to learn more.
+std::string failure_line(const proto::Task& x, unix_ms now);
+
 /// Renders a task on one line with a bar, at most *columns* wide.
 /// @param pace Its speed, see `watch_board::pace`; may be empty.
 std::string render_watched(const proto::Task& x, size_t columns,

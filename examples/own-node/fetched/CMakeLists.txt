@@ -3,7 +3,7 @@
 
 # Builds Coppice from a git repository. Set its URL:
 # cmake -DCOPPICE_REPOSITORY=URL
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(own-node LANGUAGES C CXX)
 
 include(FetchContent)

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 # Uses the package coppice-dev, or the result of `cmake --install`.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(own-node LANGUAGES C CXX)
 
 find_package(coppice REQUIRED)

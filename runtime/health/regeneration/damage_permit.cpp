@@ -101,15 +101,6 @@ damage_permit::review(const regeneration_scene& scene,
   return out;
 }
 
-void damage_permit::refuse_all(const regeneration_scene& scene) {
-  refusals_.clear();
-  for (auto* x : scene.said)
-    if (!x->damage().empty())
-      refusals_[x->node()]
-        = "the upgrade of the cluster is not complete; stop this manager, and "
-          "start it with an empty data folder";
-}
-
 std::string damage_permit::refusal(const std::string& node) const {
   auto i = refusals_.find(node);
   return i == refusals_.end() ? std::string{} : i->second;

@@ -29,9 +29,6 @@ public:
   review(const regeneration_scene& scene, const regeneration_policy& policy,
          int64_t now_ms);
 
-  /// Refuses all permits, because some managers may be too old to support them.
-  void refuse_all(const regeneration_scene& scene);
-
   /// Returns the id of the data check that the other managers must complete; 0
   /// if none is pending.
   uint64_t check() const noexcept {

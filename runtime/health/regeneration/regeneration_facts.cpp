@@ -111,10 +111,12 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
   check_handovers(out, row, all.services, others);
   for (auto& service : all.services) {
     uint32_t placed = 0;
-    auto is_here = false;
+    auto is_movable = false;
     auto serves_here = false;
     for (auto& place : service.places()) {
-      placed += place.node().empty() ? 0 : 1;
+      auto waits_elsewhere = place.has_data() && place.last_node() != row.node()
+                             && !is_scaled_away(service, place);
+      placed += !place.node().empty() || waits_elsewhere ? 1 : 0;
       if (place.node() != row.node() || is_over(place))
         continue;
       out.services_begin = out.services_begin
@@ -126,7 +128,7 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
           || (service.spec().form() == proto::NATIVE_SERVICE
               && place.is_stopping()))
         continue;
-      is_here = true;
+      is_movable = is_movable || !place.has_data();
       serves_here = serves_here || place.status() == proto::SERVICE_READY;
       ++out.services_here;
       out.overlaps = out.overlaps || has_successor(service, place);
@@ -134,7 +136,7 @@ void look_at_node(regeneration_facts& out, const proto::RegenerationRow& row,
     out.services_begin
       = out.services_begin
         || (placed < instances_of(service.spec()) && could_have(card, service));
-    auto can_move = is_here && std::ranges::any_of(others, [&](auto& x) {
+    auto can_move = is_movable && std::ranges::any_of(others, [&](auto& x) {
                       return could_have(x, service);
                     });
     out.others_serve = out.others_serve || can_move;

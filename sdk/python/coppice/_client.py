@@ -59,7 +59,8 @@ class Client:
             token = os.environ.get("COPPICE_TOKEN") or saved.token
         self._product = saved.product
         self._gateways = Gateways(url, token.strip(), ca or os.environ.get("COPPICE_CA") or None,
-                                  None if patience is None else seconds(patience), saved.credential)
+                                  None if patience is None else seconds(patience), saved.credential,
+                                  is_named=is_chosen and not saved.credential)
         if saved.credential and saved != task_profile():
             self._gateways.keeper = AddressKeeper(saved.credential, adds_gateways=not is_chosen)
 
@@ -71,16 +72,22 @@ class Client:
         """Starts a function of a Worker. *argument* is anything that JSON can hold."""
         return self.submit(kind_spec(kind, options) | {"text": JSON_MARK + to_exact_json(argument)})
 
-    def table(self, path: AnyPath, *columns: str) -> list[dict[str, str]]:
-        """Returns the rows of a CSV file, as `coppice run --table` reads them. It must have these *columns*."""
-        body = {"data": base64.b64encode(Path(path).read_bytes()).decode(), "columns": columns}
+    def table(self, path: AnyPath, *columns: str, table_comments: bool | None = None) -> list[dict[str, str]]:
+        """Returns the rows of a CSV file, as `coppice run --table` reads them. It must have these *columns*.
+
+        *table_comments* says whether lines that begin with # are comments; by default, an unclear one is refused.
+        """
+        body: Json = {"data": base64.b64encode(Path(path).read_bytes()).decode(), "columns": columns}
+        if table_comments is not None:
+            body["tableComments"] = table_comments
         try:
             return [json.loads(x) for x in self._gateways.ask(target("tables"), body, needs="rows")["rows"]]
         except Refused as why:
             raise Refused(f"{os.fspath(path)}: {why}", why.code) from None
 
     def map(self, what: str | Iterable[Word], items: Iterable[object] | None = None, *, table: AnyPath | None = None,
-            max_failed: int | str = "", keep_going: bool = False, **options: Unpack[CommandOptions]) -> Job:
+            table_comments: bool | None = None, max_failed: int | str = "", keep_going: bool = False,
+            **options: Unpack[CommandOptions]) -> Job:
         """Starts a piece for each item, or for each row of the CSV file *table*.
 
         *what* is a command with {{item}} or {{item.COLUMN}}, or the name of a Worker's function.
@@ -93,7 +100,7 @@ class Client:
             raise TypeError("the items are one string; put it into a list")
         spec = kind_spec(what, options) | {"text": JSON_MARK} if isinstance(what, str) else command_spec(what, options)
         if table is not None:
-            items = self.table(table, *columns_in(spec))
+            items = self.table(table, *columns_in(spec), table_comments=table_comments)
         texts = [to_exact_json(x) if isinstance(what, str) else to_text(x) for x in ([] if items is None else items)]
         spec["split"] = {"items": texts, "maxFailed": str(max_failed)} | ({"keepGoing": True} if keep_going else {})
         if not texts:  # A distributed job needs a piece.
@@ -109,11 +116,14 @@ class Client:
         store_inputs(self._gateways, spec)
         return self.task(self._once(target("tasks"), spec, spec.pop("idempotencyKey", None))["id"])
 
-    def start(self, flow: str, parameters: Mapping[str, object] | None = None, *, key: str | None = None) -> Task:
-        """Starts a run of the flow PRODUCT/NAME."""
+    def start(self, flow: str, parameters: Mapping[str, object] | None = None, *, key: str | None = None,
+              fresh: bool = False) -> Task:
+        """Starts a run of the flow PRODUCT/NAME. With *fresh*, its jobs reuse no earlier work."""
         if flow.count("/") != 1:
             raise ValueError(f"{flow!r} is not the name of a flow, PRODUCT/NAME")
-        body = {"parameters": {name: to_text(x) for name, x in (parameters or {}).items()}}
+        body: Json = {"parameters": {name: to_text(x) for name, x in (parameters or {}).items()}}
+        if fresh:
+            body["fresh"] = True
         return self.task(self._once(target("flows", *flow.split("/"), "runs"), body, key)["id"])
 
     def emit(self, event: str, data: Mapping[str, object] | None = None, *, key: str | None = None) -> bool:

@@ -10,6 +10,7 @@ from collections.abc import Iterator
 from pathlib import Path, PurePosixPath
 from typing import IO, NamedTuple
 
+from ._edits import LocalEdits
 from ._errors import Error
 from ._gateways import Gateways, target
 from ._scan import agrees, stays_inside
@@ -41,6 +42,11 @@ def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath, notes: l
             path = prefix / entry["path"]
             if is_selected(path, pattern):
                 yield Output(path, target("files", task, "content", path=entry["path"]), entry)
+        for part in page.get("unstored", []):
+            if agrees(folder := prefix / part.get("name", ""), pattern):
+                inner = PurePosixPath(*pattern.parts[len(folder.parts):])
+                for x in find_in_folder(gateways, part["id"], 0, inner, notes):
+                    yield x._replace(path=folder / x.path)
         for part in page.get("parts", []):
             if agrees(prefix / part["name"], pattern):
                 yield from find_outputs(gateways, part["id"], pattern, notes, prefix / part["name"])
@@ -93,8 +99,8 @@ def make_folders(root: Path, below: PurePosixPath) -> None:
         root.mkdir(exist_ok=True)
 
 
-def place_output(gateways: Gateways, x: Output, root: Path) -> Path:
-    """Downloads one output, and replaces any existing file atomically. Writes nothing outside *root*."""
+def place_output(gateways: Gateways, x: Output, root: Path, edits: LocalEdits) -> Path:
+    """Downloads one output, which appears complete or not at all. Writes nothing outside *root*."""
     if not x.path.parts or not stays_inside(str(x.path)):
         raise Error(f"the output '{x.path}' would be outside '{root}'")
     place, kind, mode = root / x.path, x.entry.get("kind"), x.entry.get("mode", 0) & 0o777
@@ -110,6 +116,6 @@ def place_output(gateways: Gateways, x: Output, root: Path) -> Path:
             with open(draft, "xb") as file:
                 os.fchmod(file.fileno(), mode)
                 copy_output(gateways, x, file)
-        return draft.replace(place)
+        return edits.replace(place, draft)
     finally:
         draft.unlink(missing_ok=True)

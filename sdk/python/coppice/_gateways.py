@@ -26,9 +26,12 @@ from typing import IO, Any
 
 from ._addresses import AddressKeeper
 from ._errors import Error, Refused, Unavailable
+from ._peer import reason_to_distrust
 from ._profile import profile_for, task_profile
 from ._values import AnyPath, Json, to_json
 
+#: The package also runs without being installed, so it cannot look up its version.
+USER_AGENT = "coppice-python/0.14"
 CONNECT_SECONDS = 3.0
 #: The timeout of one request to one gateway.
 ANSWER_SECONDS = 20.0
@@ -50,7 +53,7 @@ Idle = dict[tuple[int, str], list[http.client.HTTPConnection]]
 
 
 class Untrusted(Unavailable):
-    """A gateway's certificate is not trusted. Retrying does not help, but another gateway may work."""
+    """A gateway's certificate or account is not trusted. Retrying does not help, but another gateway may work."""
 
 
 def target(*parts: str, **query: object) -> str:
@@ -113,12 +116,14 @@ class Gateways:
     """Connections to a cluster's gateways. Threads and forks may share it. Each request must be safe to repeat."""
 
     def __init__(self, url: str | Sequence[str], token: str, ca: AnyPath | None, patience: float | None,
-                 credential: str | None = None) -> None:
+                 credential: str | None = None, is_named: bool = False) -> None:
         if not re.fullmatch(r"[!-~]*", token):
             raise ValueError("the token has a blank or a character that no token has")
         self.urls, self.token, self.ca, self.patience = read_urls(url), token, ca, patience
         self.credential, self.login = credential, unverified_login()
         self.tls = read_trust(ca, credential) if any(x.startswith("https") for x in self.urls) else None
+        #: Whether a user without a credential has named the gateways, which may then belong to any account.
+        self.is_named = is_named
         self.current = 0
         #: Set if the gateways are those of the user's profile.
         self.keeper: AddressKeeper | None = None
@@ -130,7 +135,7 @@ class Gateways:
         """Pickles without the token: whoever can read a task can read the pickles in it."""
         key = hashlib.sha256(f"pickled {self.token}".encode()).hexdigest()
         TOKENS[key] = self.token
-        return restore, (self.urls, key, self.ca, self.patience, self.credential)
+        return restore, (self.urls, key, self.ca, self.patience, self.credential, self.is_named)
 
     def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None,
             needs: str = "") -> Json:
@@ -183,7 +188,8 @@ class Gateways:
 
     def identity(self) -> dict[str, str]:
         """Returns the headers that tell who asks."""
-        headers = {"Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login}
+        headers = {"Authorization": self.token and f"Bearer {self.token}", "Coppice-User": self.login,
+                   "User-Agent": USER_AGENT}
         return {name: x for name, x in headers.items() if x}
 
     def gives_up(self, spent: float, within: float | None, tried: int) -> bool:
@@ -209,6 +215,13 @@ class Gateways:
                 return self.connect(url, timeout, False)
             raise Untrusted(f"the certificate of {url.netloc} is not trusted: {why.verify_message}; set COPPICE_CA to "
                             "a file with the output of 'coppice tls ca'") from None
+        with contextlib.ExitStack() as on_error:
+            on_error.callback(connection.close)
+            if url.scheme == "http" and not self.is_named and (reason := reason_to_distrust(connection.sock)):
+                raise Untrusted(f"nothing was sent to {url.netloc}, because {reason}; if it is the right gateway, name "
+                                "it in url= or COPPICE_URL, with a token from its admin ('coppice token create NAME "
+                                "--role operator')")
+            on_error.pop_all()
         return connection
 
     def exchange(self, path: str, body: bytes | None, headers: Json, sink: IO[bytes], url: str, timeout: float) -> None:
@@ -278,17 +291,19 @@ def copy_body(answer: http.client.HTTPResponse, sink: IO[bytes]) -> None:
         raise Unavailable("the answer was cut off")
 
 
-def restore(urls: list[str], key: str, ca: AnyPath | None, patience: float | None, credential: str | None) -> Gateways:
+def restore(urls: list[str], key: str, ca: AnyPath | None, patience: float | None, credential: str | None,
+            is_named: bool = False) -> Gateways:
     """Unpickles a Gateways. In another process, it uses the token that a new Client would have there."""
     if key in TOKENS:
-        return Gateways(urls, TOKENS[key], ca, patience, credential)
+        return Gateways(urls, TOKENS[key], ca, patience, credential, is_named)
     if set(urls) & set(task_profile().urls):
         urls = list(task_profile().urls)
     saved = profile_for(urls)
-    is_named = set(urls) <= set(os.environ.get("COPPICE_URL", "").replace(",", " ").split() or urls)
-    token = (os.environ.get("COPPICE_TOKEN", "") if is_named else "") or saved.token
-    return Gateways(urls, token, None if saved.credential else ca, patience, saved.credential or credential)
+    is_for_token = set(urls) <= set(os.environ.get("COPPICE_URL", "").replace(",", " ").split() or urls)
+    token = (os.environ.get("COPPICE_TOKEN", "") if is_for_token else "") or saved.token
+    return Gateways(urls, token, None if saved.credential else ca, patience, saved.credential or credential,
+                    is_named and not saved.credential)
 
 
 # ForkingPickler may include the token: it writes only to pipes between the processes of one program.
-ForkingPickler.register(Gateways, lambda x: (Gateways, (x.urls, x.token, x.ca, x.patience, x.credential)))
+ForkingPickler.register(Gateways, lambda x: (Gateways, (x.urls, x.token, x.ca, x.patience, x.credential, x.is_named)))

@@ -8,6 +8,8 @@ import re
 from pathlib import Path, PurePosixPath
 from typing import NamedTuple
 
+from ._text import read_user_text
+
 #: The POSIX character classes, such as [:digit:], as the contents of a regex set.
 CLASSES = {"alnum": "0-9A-Za-z", "alpha": "A-Za-z", "blank": " \t", "cntrl": "\0-\x1f\x7f", "digit": "0-9",
            "graph": "!-~", "lower": "a-z", "print": " -~", "punct": r"!-/:-@\[-`{-~", "space": " \t-\r", "upper": "A-Z",
@@ -54,14 +56,12 @@ def parse_rule(line: str) -> Rule:
 
 
 def read_rules(file: str | Path, is_strict: bool = True) -> list[Rule]:
-    """Reads a file with git's rules, in UTF-8 or UTF-16. If *is_strict*, refuses a pattern that is neither."""
+    """Reads a file with git's rules. If *is_strict*, refuses a pattern that is not valid UTF-8."""
     with open(file, "rb") as source:
         data = source.read(MAX_IGNORE_FILE_BYTES + 1)
     if len(data) > MAX_IGNORE_FILE_BYTES:
         raise ValueError(f"'{file}' is larger than 1 MiB")
-    if data[:2] in (b"\xff\xfe", b"\xfe\xff") or 0 in data[:2]:
-        data = data.decode("utf-16-be" if data[0] in (0, 0xFE) else "utf-16-le", "replace").encode()
-    written = data.removeprefix(b"\xef\xbb\xbf").splitlines()
+    written = read_user_text(data, f"'{file}'").splitlines()
     for number, line in enumerate(written, 1):
         if is_strict and not line.startswith(b"#") and line.decode(errors="ignore").encode() != line:
             raise ValueError(f"line {number} of '{file}' is not UTF-8; save the file in that encoding")
@@ -78,19 +78,24 @@ def match_rules(rules: list[Rule], path: PurePosixPath, is_folder: bool) -> bool
 class IgnoreFiles:
     """The ignore files called *name* in the folders of an input. The rules *others* apply if none matches."""
 
-    def __init__(self, name: str, others: list[list[Rule]], is_strict: bool = True) -> None:
-        self.name, self.others = name, [x for some in others for x in some]
-        self.has_found, self.is_strict = False, is_strict
+    def __init__(self, name: str, others: list[list[Rule]], is_strict: bool = True, top: Path = Path()) -> None:
+        self.top, self.name, self.others = top, name, [x for some in others for x in some]
+        self.is_strict = is_strict
+        self.folders_with_file: set[Path] = set()
         self.by_folder: dict[Path, list[Rule]] = {}
+
+    def covers(self, source: Path, name: PurePosixPath) -> bool:
+        """Returns whether a folder above *name* has an ignore file, even an empty one. Call `decide` first."""
+        return not self.folders_with_file.isdisjoint([self.top, *list(source.parents)[:len(name.parts) - 1]])
 
     def decide(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool | None:
         """Returns whether *name* is left out; None if no pattern matches it."""
         for folder in name.parents:
-            source = source.parent if folder.parts else Path()
+            source = source.parent if folder.parts else self.top
             if source not in self.by_folder:
                 is_there = (source / self.name).is_file()
                 self.by_folder[source] = read_rules(source / self.name, self.is_strict) if is_there else []
-                self.has_found |= is_there
+                self.folders_with_file |= {source} if is_there else set()
             rules = self.by_folder[source]
             if rules and (is_ignored := match_rules(rules, name.relative_to(folder), is_folder)) is not None:
                 return is_ignored

@@ -57,7 +57,7 @@ def result(value: object) -> None:
 
 
 def checkpoint(state: object) -> None:
-    """Saves a checkpoint: bytes, or any JSON value. Inside `track`, it is saved once the current item is done."""
+    """Saves bytes or any JSON value, with the working folder. Inside `track`, that happens once the item is done."""
     if memory := current().memory:
         memory.checkpoint(state)
 
@@ -68,11 +68,12 @@ def restore(default: object = None) -> Any:
     return memory.restore(default) if memory else default
 
 
-def track(items: Iterable[T], *, name: str = "", total: int | None = None) -> Iterator[T]:
-    """Yields the items that earlier attempts have not done, and reports the progress.
+def track(items: Iterable[T], *, name: str = "", total: int | None = None, resume: bool | None = None) -> Iterator[T]:
+    """Yields the items, and reports the progress.
 
-    An item is done when the loop asks for the next. Each loop of a task needs its own *name*.
+    After `restore`, or with *resume*, it skips the items that earlier attempts have done. An item is done when the loop
+    asks for the next. Each such loop of a task needs its own *name*.
     """
     if memory := current().memory:
-        return memory.track(items, name, len(items) if total is None and isinstance(items, Sized) else total)
+        return memory.track(items, name, len(items) if total is None and isinstance(items, Sized) else total, resume)
     return iter(items)

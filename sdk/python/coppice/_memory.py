@@ -20,6 +20,7 @@ from typing import Any, TypeVar
 
 from ._channel import Channel
 from ._errors import Error
+from ._flush import OpenFiles
 from ._values import one_line, to_exact_json, to_json
 
 T = TypeVar("T")
@@ -56,6 +57,9 @@ class Memory:
         #: Like *loops*, but for this attempt, including items that the saved state does not cover yet.
         self.reached: dict[str, tuple[int, int]] = {}
         self.has_state = bool(self.state)
+        #: Whether the program has asked for its state. Without that, skipped items would be missing from its variables.
+        self.is_restored = False
+        self.open_files = OpenFiles()
         #: In a loop: the last state that was given for the current item, or b"".
         self.staged: bytes | None = None
         self.first_staged_at = 0.0
@@ -65,7 +69,7 @@ class Memory:
         self.saved_at = -math.inf
 
     def restore(self, default: object) -> Any:
-        self.has_state = True
+        self.has_state = self.is_restored = True
         if not self.state:
             return default
         return self.state[1:] if self.state.startswith(b"b") else json.loads(self.state[1:])
@@ -96,10 +100,15 @@ class Memory:
         # One statement without a call, so that no signal handler can run between the assignments.
         self.loops, self.state, self.is_saved = self.loops | self.reached, state, False
 
-    def save(self) -> None:
+    def save(self, is_late: bool = False) -> None:
+        """Saves the last commit. *is_late*: the program has worked since then."""
         if not self.is_saved:
-            self.is_saved, self.saved_at = True, time.monotonic()
-            self.channel.save(MAGIC + to_json(self.loops).encode() + b"\n" + self.state)
+            if unwritten := self.open_files.flush():
+                self.saved_at = time.monotonic()
+                warnings.warn(f"no checkpoint is saved while {unwritten}", stacklevel=3)
+                return
+            self.is_saved, self.saved_at = True, self.saved_at if is_late else time.monotonic()
+            self.channel.save(MAGIC + to_json(self.loops).encode() + b"\n" + self.state, is_late)
 
     def skip_done(self, items: Iterator[object], name: str) -> tuple[int, int]:
         """Consumes the items that an earlier attempt finished, and returns their count and checksum."""
@@ -115,32 +124,46 @@ class Memory:
             raise Error(f"track() cannot resume: its first {count} items differ from the last attempt's; sort them")
         return self.reached.setdefault(name, (done, checksum))
 
-    def track(self, items: Iterable[T], name: str, total: int | None) -> Iterator[T]:
+    def track(self, items: Iterable[T], name: str, total: int | None, resume: bool | None) -> Iterator[T]:
         """Yields the items that no earlier attempt finished, and records the loop's position."""
         if self.staged is not None:  # An inner loop is part of the outer one's item.
             yield from items
             return
+        if not (self.is_restored if resume is None else resume):
+            yield from self.count(items, name, total)
+            return
         rest = iter(items)
         done, checksum = self.skip_done(rest, name)
         reported_at = self.report(name, done, total)
+        is_late = False
         try:
             for item in rest:
-                self.staged = b""
+                self.staged, is_late = b"", True
                 yield item
                 done, checksum = self.reached[name] = done + 1, fingerprint(item, checksum)
                 if self.staged or not self.has_state:
                     self.commit(self.staged)
+                    is_late = False
                 if time.monotonic() >= reported_at + REPORT_SECONDS:
                     reported_at = self.report(name, done, total)
                 if time.monotonic() >= self.saved_at + SAVE_SECONDS:
-                    self.save()
+                    self.save(is_late)
         except GeneratorExit:
             self.was_loop_abandoned = True
             raise
         finally:
             self.staged = None
             self.report(name, done, total)
-            self.save()
+            self.save(is_late)
+
+    def count(self, items: Iterable[T], name: str, total: int | None) -> Iterator[T]:
+        """Yields all items, and only reports the progress."""
+        done, reported_at = 0, self.report(name, 0, total)
+        for done, item in enumerate(items, 1):
+            yield item
+            if time.monotonic() >= reported_at + REPORT_SECONDS:
+                reported_at = self.report(name, done, total)
+        self.report(name, done, total)
 
     def report(self, name: str, done: int, total: int | None) -> float:
         text = f"{done} of {total}" if total else f"{done} done"

@@ -11,9 +11,10 @@ import signal
 import warnings
 from collections.abc import Callable, Collection, Iterable, Mapping
 from datetime import datetime, timezone
-from typing import Any, Literal, Protocol, TypedDict, Union
+from typing import Any, Protocol, Union
 
-from ._values import AnyPath, Json, Size, Time, Word, duration, seconds, size, word
+from ._option_table import REQUIRES, ROWS, TableCommandOptions, TableTaskOptions
+from ._values import Json, Time, Word, duration, seconds, size, word
 
 
 class HasId(Protocol):
@@ -26,73 +27,25 @@ Awaited = Union[str, HasId]
 RETRY_ON = {"failure": "RETRY_ON_FAILURE", "loss": "RETRY_ON_LOSS", "never": "RETRY_NEVER"}
 
 
-class KindOptions(TypedDict, total=False):
-    """The keyword options that a worker can set as defaults for a task kind."""
-
-    timeout: Time | None
-    stall_timeout: Time | None
-    attempts: int | None
-    backoff: Time | None
-    max_backoff: Time | None
-    final_errors: str | int | Iterable[str | int] | None
-
-
-class TaskOptions(KindOptions, total=False):
+class TaskOptions(TableTaskOptions, total=False):
     """The keyword options of any task."""
 
     product: str | None
     name: str | None
     key: str | None
-    priority: int | None
-    label: str | Iterable[str] | None
-    node: str | None
-    weight: int | None
-    pool: str | Iterable[str] | None
     delay: Time | None
     at: datetime | None
-    no_answer: Time | None
-    keep: Time | None
     notify: bool | None
-    exclude_node: str | Iterable[str] | None
-    retry_on: Literal["failure", "loss", "never"] | None
     after: Awaited | Iterable[Awaited] | None
     after_any: Awaited | Iterable[Awaited] | None
     after_failure: Awaited | Iterable[Awaited] | None
     paused: bool | None
 
 
-class CommandOptions(TaskOptions, total=False):
+class CommandOptions(TaskOptions, TableCommandOptions, total=False):
     """The keyword options of a task that runs a command."""
 
-    input: AnyPath | Iterable[AnyPath] | None
-    readonly_input: AnyPath | Iterable[AnyPath] | None
-    output: AnyPath | Iterable[AnyPath] | None
-    exclude: str | Iterable[str] | None
-    exclude_from: AnyPath | Iterable[AnyPath] | None
-    gitignore: bool | None
-    setup: AnyPath | None
-    setup_input: AnyPath | Iterable[AnyPath] | None
-    image: AnyPath | None
-    image_login: str | None
-    resume: AnyPath | Iterable[AnyPath] | None
-    resume_every: Time | None
-    continue_on: int | Iterable[int] | None
-    attempt_timeout: Time | None
-    warn_signal: str | signal.Signals | None
-    warn_before: Time | None
-    stop_signal: str | signal.Signals | None
-    stop_timeout: Time | None
-    preemptible: bool | None
-    cpus: int | None
-    ram: Size | None
-    ram_max: Size | None
-    gpus: int | None
-    nodes: int | None
-    env: Mapping[str, Word] | None
     private_env: Mapping[str, Word] | None
-    secret: str | Iterable[str] | None
-    folder: AnyPath | None
-    stdin: str | bytes | None
 
 
 def words(x: Word | Iterable[Word]) -> list[str]:
@@ -123,62 +76,50 @@ def signal_name(x: str | signal.Signals) -> str:
     return x.name if isinstance(x, signal.Signals) else word(x)
 
 
+#: The function that converts one value of each kind.
+CONVERTERS: dict[str, Callable[[Any], object]] = {
+    "text": word,
+    "bytes": lambda x: base64.b64encode(x.encode() if isinstance(x, str) else x).decode(),
+    "path": word,
+    "file": lambda x: {"path": word(x)},
+    "readonly_file": lambda x: {"path": word(x), "isReadonly": True},
+    "flag": lambda x: x,
+    "count": count,
+    "count_or_zero": word,
+    "priority": word,
+    "duration": duration,
+    "ram": size,
+    "signal": signal_name,
+    "stop_signal": signal_name,
+    "retry_rule": retry_on,
+    "image": lambda x: word(x).removeprefix("docker://"),
+    "variable": lambda xs: {name: word(x) for name, x in dict(xs).items()},
+    "node_name": word,
+    "node_names": word,
+    "error_codes": lambda x: f"exit_{x}" if x.isdigit() else x,
+    "exit_codes": int,
+}
+
+
+def converter(kind: str, is_list: bool) -> Callable[[Any], object]:
+    convert = CONVERTERS[kind]
+    return (lambda xs: [convert(x) for x in words(xs)]) if is_list else convert
+
+
 #: For each option: the path of its field in the task spec, and the function that converts its value.
 FIELDS: dict[str, tuple[str, Callable[[Any], object]]] = {
-    "timeout": ("timeouts.total", duration),
-    "stall_timeout": ("timeouts.stall", duration),
-    "no_answer": ("timeouts.noAnswer", duration),
-    "attempts": ("retry.attempts", count),
-    "backoff": ("retry.backoff", duration),
-    "max_backoff": ("retry.maxBackoff", duration),
-    "final_errors": ("retry.finalErrors", lambda xs: [f"exit_{x}" if x.isdigit() else x for x in words(xs)]),
+    **{name: (path, converter(kind, is_list)) for name, (path, kind, is_list) in ROWS.items()},
     "product": ("product", word),
     "name": ("name", word),
     "key": ("idempotencyKey", word),
-    "priority": ("priority", word),
-    "label": ("labels", words),
-    "node": ("node", word),
-    "weight": ("weight", count),
-    "pool": ("pools", words),
     "delay": ("delay", duration),
     "at": ("notBefore", lambda x: datetime.astimezone(x, timezone.utc).isoformat()),
-    "keep": ("keep", duration),
-    "notify": ("notify", lambda x: x),
-    "exclude_node": ("excludeNodes", words),
-    "retry_on": ("retry.retryOn", retry_on),
+    "notify": ("notify", CONVERTERS["flag"]),
     "after": ("after", task_ids),
     "after_any": ("afterAny", task_ids),
     "after_failure": ("afterFailure", task_ids),
-    "paused": ("paused", lambda x: x),
-    "input": ("exec.files.inputs", lambda xs: [{"path": x} for x in words(xs)]),
-    "readonly_input": ("exec.files.inputs", lambda xs: [{"path": x, "isReadonly": True} for x in words(xs)]),
-    "output": ("exec.files.outputs", words),
-    "exclude": ("exec.files.excludes", words),
-    "exclude_from": ("exec.files.excludeFrom", words),
-    "gitignore": ("exec.files.gitignore", lambda x: x),
-    "setup": ("exec.runsIn.setup.path", word),
-    "setup_input": ("exec.runsIn.inputs", lambda xs: [{"path": x} for x in words(xs)]),
-    "image": ("exec.runsIn.image", lambda x: word(x).removeprefix("docker://")),
-    "image_login": ("exec.runsIn.login", word),
-    "resume": ("exec.files.resume", words),
-    "resume_every": ("exec.files.resumeEvery", duration),
-    "continue_on": ("exec.continueOn", lambda xs: [int(x) for x in words(xs)]),
-    "stop_signal": ("exec.stopSignal", signal_name),
-    "attempt_timeout": ("timeouts.attempt", duration),
-    "warn_signal": ("timeouts.warnSignal", signal_name),
-    "warn_before": ("timeouts.warnBefore", duration),
-    "stop_timeout": ("timeouts.stop", duration),
-    "preemptible": ("exec.preemptible", lambda x: x),
-    "cpus": ("exec.resources.cpus", count),
-    "ram": ("exec.resources.ramBytes", size),
-    "ram_max": ("exec.resources.ramMaxBytes", size),
-    "gpus": ("exec.resources.gpus", word),
-    "nodes": ("exec.nodes", count),
-    "env": ("exec.env", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
-    "private_env": ("exec.privateEnv", lambda xs: {name: word(x) for name, x in dict(xs).items()}),
-    "secret": ("exec.secrets", words),
-    "folder": ("exec.folder", word),
-    "stdin": ("exec.stdin", lambda x: base64.b64encode(x.encode() if isinstance(x, str) else x).decode()),
+    "paused": ("paused", CONVERTERS["flag"]),
+    "private_env": ("exec.privateEnv", CONVERTERS["variable"]),
 }
 
 
@@ -235,17 +176,23 @@ def changed_fields(argv: Iterable[Word] | None, options: Mapping[str, object]) -
     return spec
 
 
+def has_option(spec: Json, name: str) -> bool:
+    """Returns whether the field of an option has a value other than its default."""
+    *parents, last = FIELDS[name][0].split(".")
+    for parent in parents:
+        spec = spec.get(parent, {})
+    return bool(spec.get(last))
+
+
 def command_spec(argv: Iterable[Word], options: Mapping[str, object]) -> Json:
     if isinstance(argv, (str, bytes)):
         raise TypeError("a command is a list of words; for a shell, write ['sh', '-c', TEXT]")
     spec = fields_of(options, CommandOptions.__optional_keys__)
     spec.setdefault("exec", {})["argv"] = words(argv)
-    files = spec["exec"].get("files", {})
+    for name, others in REQUIRES.items():
+        if has_option(spec, name) and not any(has_option(spec, x) for x in others):
+            warnings.warn(f"{name} has no effect without {' or '.join(others)}", stacklevel=3)
     name_archive(spec)
-    if files.get("excludes") and not (files.get("inputs") or files.get("outputs")):
-        warnings.warn("exclude has no effect without input or output", stacklevel=3)
-    if "resumeEvery" in files and not files.get("resume"):
-        warnings.warn("resume_every has no effect without resume", stacklevel=3)
     return spec | {"kind": "exec"}
 
 

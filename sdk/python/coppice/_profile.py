@@ -12,6 +12,7 @@ import pathlib
 from collections.abc import Collection
 
 from ._errors import Error
+from ._text import read_user_text
 
 
 @dataclasses.dataclass(frozen=True)
@@ -34,7 +35,7 @@ def read_profile() -> Profile:
     if not os.path.exists(credential) or not os.path.exists(file):
         return Profile()
     try:
-        saved = dict(json.loads(pathlib.Path(file).read_bytes()))
+        saved = dict(json.loads(read_user_text(pathlib.Path(file).read_bytes(), "it").decode()))
         return Profile(tuple(saved.get("urls", ())), saved.get("token", ""), saved.get("product", ""), credential)
     except (OSError, ValueError, TypeError) as why:
         raise Error(f"cannot read '{file}': {why}") from None

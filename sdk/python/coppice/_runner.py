@@ -48,7 +48,7 @@ class LeaseChannel:
     def result(self, value: object) -> None:
         self.text = checked_result(to_exact_json(value) if uses_json_values(self.lease["spec"]) else to_text(value))
 
-    def save(self, checkpoint: bytes) -> None:
+    def save(self, checkpoint: bytes, is_late: bool = False) -> None:
         if len(checkpoint) > MAX_CHECKPOINT:
             raise ValueError(f"the checkpoint has {len(checkpoint)} bytes; that of a function may have 1 MiB")
         self.send("checkpoint", {"data": base64.b64encode(checkpoint).decode()})

@@ -18,6 +18,11 @@ from ._git import GitListing
 from ._ignore import IgnoreFiles, Rule
 from ._values import Json
 
+CACHE_NAMES = {"__pycache__", ".cache", ".DS_Store", ".ipynb_checkpoints", ".mypy_cache", ".nox", ".pytest_cache",
+               ".ruff_cache", ".tox", ".venv", "venv"}
+#: Entries that mark a folder of any name as a cache or a virtual environment.
+CACHE_MARKS = "CACHEDIR.TAG", "conda-meta", "pyvenv.cfg"
+
 
 @dataclasses.dataclass
 class Found:
@@ -55,30 +60,64 @@ def is_excluded(name: PurePosixPath, excludes: list[str]) -> bool:
     return False
 
 
+def is_cache(path: Path) -> bool:
+    """Returns whether this is a cache or a virtual environment."""
+    return path.name in CACHE_NAMES or path.suffix == ".pyc" or any(os.path.exists(path / x) for x in CACHE_MARKS)
+
+
 class InputFilter:
     """The exclude patterns and ignore files that filter the inputs of one task."""
 
-    def __init__(self, excludes: list[str], listed: list[list[Rule]], obeys_git: bool = False) -> None:
+    def __init__(self, excludes: list[str], listed: list[list[Rule]], obeys_git: bool | None = None) -> None:
         self.excludes, self.obeys_git = excludes, obeys_git
-        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [], is_strict=obeys_git)
+        self.own, self.git = IgnoreFiles(".coppiceignore", listed), IgnoreFiles(".gitignore", [])
         self.listing = GitListing()
-        self.of_git: set[str] = set()
+        #: The ignored files about which the user must decide.
+        self.refused: set[str] = set()
+        #: What the current input names, how many parts those paths have, and the result of `ignores_all_sources`.
+        self.sources: list[Found] = []
+        self.named_parts = 0
+        self.is_meant: bool | None = None
+
+    def begin_input(self, pattern: str, sources: list[Found]) -> None:
+        """Prepares the filter for the files of another input."""
+        self.sources, self.is_meant = sources, None
+        self.named_parts = len(sources[0].name.parts) - (sources[0].source != pattern)
+        if self.obeys_git is None:  # The current folder's patterns must not refuse an input from elsewhere.
+            top = Path() if stays_inside(pattern) else Path(os.path.abspath(sources[0].source)).parent
+            self.git = IgnoreFiles(".gitignore", [], False, top)
+
+    def ignores_all_sources(self) -> bool:
+        """Returns whether git ignores all that the current input names. The user then means ignored files."""
+        def is_inside(source: Path, name: PurePosixPath) -> bool:
+            return bool(name.parts) and (self.is_gitignored(source, name, source.is_dir())
+                                         or is_inside(source.parent, name.parent))
+
+        if self.is_meant is None:
+            self.is_meant = all(is_inside(Path(os.path.abspath(x.source)), x.name) for x in self.sources)
+        return self.is_meant
 
     def is_gitignored(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
         """Asks git first. The patterns also apply outside of repositories, and in encodings that git does not read."""
-        by_patterns, by_git = self.git.decide(source, name, is_folder), self.listing.decide(source)
+        by_patterns, by_git = None, self.listing.decide(source)
+        with contextlib.suppress(*(() if self.obeys_git else (OSError, ValueError))):
+            by_patterns = self.git.decide(source, name, is_folder)
         return bool(by_patterns if by_git is None else by_git)
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
         """Returns whether an ignore file leaves this path out of the inputs."""
         if (is_ignored := self.own.decide(source, name, is_folder)) is not None:
             return is_ignored
-        if self.obeys_git:
-            return self.is_gitignored(source, name, is_folder)
-        with contextlib.suppress(OSError, ValueError):  # Here .gitignore is read only for a warning.
-            if not self.own.has_found and self.is_gitignored(source, name, is_folder):
-                self.of_git.add(str(name))
-        return False
+        if self.obeys_git is not None:
+            return self.obeys_git and self.is_gitignored(source, name, is_folder)
+        if not self.is_gitignored(source, name, is_folder) or self.ignores_all_sources():
+            return False
+        if any(map(is_cache, (source, *source.parents)[:max(len(name.parts) - self.named_parts, 0)])):
+            return True
+        if self.own.covers(source, name):
+            return False
+        self.refused.add(str(name))
+        return True
 
     def keeps(self, source: str, name: PurePosixPath, is_folder: bool) -> bool:
         """Returns whether this path is neither excluded nor ignored."""
@@ -90,11 +129,13 @@ class InputFilter:
         return (not any(self.ignores(Path(y), y, True) for y in folders)
                 and self.keeps(x.source, x.name, stat.S_ISDIR(x.info.st_mode)))
 
-    def warn(self) -> None:
-        """Warns of inputs that .gitignore names, and of excludes that cannot match."""
-        if self.of_git and not self.own.has_found:
-            warnings.warn(f"the inputs have files that .gitignore names, such as {sorted(self.of_git)[:3]}; leave them "
-                          "out with gitignore=True, or say what to leave out in a .coppiceignore, which may be empty")
+    def check(self) -> None:
+        """Raises ValueError for files that git ignores, and warns of excludes that cannot match."""
+        if self.refused:
+            more = f" and {len(self.refused) - 3} more" * (len(self.refused) > 3)
+            raise ValueError(f"the inputs have files that git ignores: {', '.join(map(repr, sorted(self.refused)[:3]))}"
+                             f"{more}; leave them out with gitignore=True, send them with gitignore=False, or list "
+                             "what to leave out in a .coppiceignore")
         if self.obeys_git and self.listing.failed_folder:
             warnings.warn(f"git cannot run in '{self.listing.failed_folder}' (try 'git status' there), so only the "
                           ".gitignore files from the current folder down apply")
@@ -129,6 +170,7 @@ def check_names(sources: list[Found]) -> None:
 
 def walk(pattern: str, sources: list[Found], sieve: InputFilter) -> Iterator[Found]:
     """Yields the sources and everything below them that the filter keeps."""
+    sieve.begin_input(pattern, sources)
     sources = [x for x in sources if x.source == pattern or sieve.keeps_match(x, pattern)]
     pending, roots = list(sources), {x.name for x in sources}
     while pending:

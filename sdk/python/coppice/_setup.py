@@ -6,6 +6,7 @@ from __future__ import annotations
 
 import pathlib
 
+from ._text import read_user_text
 from ._values import Json
 
 #: A setup file whose first line, apart from comments, begins with one of these is for conda.
@@ -14,8 +15,7 @@ CONDA_BEGINNINGS = ("@EXPLICIT", "channels:", "dependencies:", "name:", "version
 
 def tool_from_content(file: pathlib.Path) -> str | None:
     """Returns the tool that a file's content calls for, if its name suggests a different one; otherwise None."""
-    data = file.read_bytes()
-    text = data.decode("utf-16" if data.startswith((b"\xff\xfe", b"\xfe\xff")) else "utf-8-sig", "replace")
+    text = read_user_text(file.read_bytes(), f"setup: '{file}'").decode(errors="replace")
     lines = (x.strip() for x in text.splitlines())
     first = next((x for x in lines if x and not x.startswith(("#", "---"))), "")
     is_named_for_conda = file.suffix in (".yml", ".yaml", ".lock") and not file.match("requirements*.lock")

@@ -133,8 +133,7 @@ class Slot:
         kind = lease["spec"]["kind"]
         if "hasOwnDefaults" not in lease and kind not in self.overruled:
             self.overruled.add(kind)
-            log.warning("the options of %r do not apply: another worker has declared others, or a manager is too old",
-                        kind)
+            log.warning("the options of %r do not apply: another worker has declared others", kind)
         runner.start(lease)
         held = Lease(self.gateways, lease, runner)
         held.listen()

@@ -16,6 +16,7 @@ from pathlib import Path, PurePosixPath
 from typing import TYPE_CHECKING, Any, Literal
 
 from ._download import Output, copy_output, find_checkpoint, find_in_folder, find_outputs, place_output
+from ._edits import LocalEdits
 from ._errors import Error, Refused, TaskFailed, Unavailable
 from ._follow import follow_lines
 from ._gateways import Gateways, target
@@ -63,7 +64,7 @@ class Task:
         return self._gateways.ask(target("tasks", self.id, "explain"))
 
     def part(self, name: str | int) -> Task:
-        """Returns a job of this run, or a piece of this distributed job."""
+        """Returns a job of this run, or a piece of this distributed job by its name or else its number."""
         return Task(self._gateways, f"{self.id}/{name}")
 
     def cancel(self) -> None:
@@ -106,13 +107,28 @@ class Task:
             if why.code != "conflict" or self.info()["state"] in ENDED - {"SUCCEEDED"}:
                 raise
 
+    def retry_latest(self, *, rerun: str | Iterable[str] = (), reuse: str | Iterable[str] = (),
+                     keep_progress: bool = False) -> None:
+        """Retries a run that has ended with the current definition of its flow, as `coppice retry --latest` does.
+
+        A job that has changed since it finished must be in *rerun*, which is `--from`, or in *reuse*.
+        """
+        jobs = {key: [x] if isinstance(x, str) else list(x) for key, x in (("from", rerun), ("reuse", reuse))}
+        before = self.info().get("attempt")
+        path = target("tasks", self.id, "retry", latest=True, keepProgress=keep_progress or None, **jobs)
+        try:
+            self._gateways.ask(path, b"")
+        except Refused as why:  # The request may have arrived twice.
+            if why.code != "conflict" or self.info().get("attempt") == before:
+                raise
+
     def wait(self, timeout: Time | None = None) -> Json:
         """Waits until the task has ended in any way, and returns its `info`. A TimeoutError does not stop the task."""
         deadline = math.inf if timeout is None else time.monotonic() + seconds(timeout)
         answered_at, has_warned, submitted = time.monotonic(), False, None
         while True:
             left = max(deadline - time.monotonic(), 0)
-            path = target("tasks", self.id, wait=f"{math.ceil(1000 * min(left, POLL_SECONDS))}ms")
+            path = target("tasks", self.id, wait=f"{max(math.ceil(1000 * min(left, POLL_SECONDS)), 1)}ms")
             try:
                 info = self._gateways.ask(path, within=None if timeout is None else left + 2, needs="id")
             except Unavailable as why:
@@ -154,7 +170,8 @@ class Task:
 
     def follow(self) -> Iterator[str]:
         """Yields the lines of the output as they are written, from the current attempt on, until the task has ended."""
-        info = self.info()
+        # Only a request that waits may name a piece that does not exist yet.
+        info = self._gateways.ask(target("tasks", self.id, wait="1ms"), needs="id")
         task, done = Task(self._gateways, info["id"]), max(info.get("attempt", 0) - 1, 0)
         while info.get("attempt", 0) > done or info["state"] not in ENDED:
             if info.get("attempt", 0) > done:
@@ -170,6 +187,8 @@ class Task:
             attempt: int | Literal["last"] | None = None, checkpoint: bool = False) -> list[Path]:
         """Waits as `result` does, fetches the outputs that *path* matches, and returns where the files are.
 
+        A local file that has changed since the submit is kept as NAME.local.
+
         With *partial*, a failed job or run gives the outputs of its parts that have succeeded.
 
         With *attempt* or *checkpoint*, it does not wait, and fetches what `coppice get` does with those options.
@@ -178,7 +197,8 @@ class Task:
             raise ValueError(f"{attempt!r} is neither the number of an attempt nor 'last'")
         found = (self._outputs(path, partial) if attempt is None and not checkpoint
                  else self._unfinished_files(path, attempt if isinstance(attempt, int) else 0, checkpoint))
-        placed = [(x, place_output(self._gateways, x, Path(to))) for x in found]
+        edits = LocalEdits(self._gateways, self.id)
+        placed = [(x, place_output(self._gateways, x, Path(to), edits)) for x in found]
         return [place for x, place in placed if x.entry.get("kind") != "FOLDER"]
 
     def read(self, path: AnyPath) -> bytes:
@@ -197,7 +217,7 @@ class Task:
         if "inputs" in command.get("files", {}) or "runsIn" in command:
             info = self.info()
             old = info.get("spec", {}).get("exec", {}).get("files", {})
-            files = {x: old[x] for x in ("excludes", "gitignore") if x in old} | command.get("files", {})
+            files = {x: old[x] for x in ("excludes", "gitignore") if old.get(x)} | command.get("files", {})
             store_inputs(self._gateways, {"product": info.get("product"), "exec": command | {"files": files}})
             command.get("files", {}).pop("excludeFrom", None)
         return spec

@@ -7,6 +7,7 @@ import contextlib
 import hashlib
 import itertools
 import os
+import re
 import threading
 import time
 import warnings
@@ -115,12 +116,17 @@ def store_inputs(gateways: Gateways, task: Json) -> list[Input]:
     complete_setup(runs_in)
     named = [*files.get("inputs", []), *runs_in.get("inputs", []), runs_in.get("setup"), runs_in.get("archive")]
     wanted = [x for x in named if x and "tree" not in x]
+    for x in wanted:
+        if re.search(r"\{\{\s*item\.", x["path"]):
+            raise ValueError(f"input {x['path']!r}: for the files of rows, use 'coppice run --table' or a flow")
     sieve = InputFilter(files.get("excludes", []), [read_rules(x) for x in files.pop("excludeFrom", [])],
-                        bool(files.get("gitignore")))
+                        files.get("gitignore"))
+    if not files.get("gitignore"):  # The permission to send ignored files does not extend to a later change.
+        files.pop("gitignore", None)
     sources = [sources_of(x["path"], sieve.excludes) for x in wanted]
     check_names([x for some in sources for x in some])
     inputs = [Input(gateways, x["path"], walk(x["path"], some, sieve)) for x, some in zip(wanted, sources)]
-    sieve.warn()
+    sieve.check()
     for x in inputs:
         x.offer(product, check=True)
     for x in inputs:

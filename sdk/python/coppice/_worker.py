@@ -20,7 +20,8 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from ._client import Client
 from ._errors import Error
 from ._gateways import target
-from ._options import KindOptions, fields_of, words
+from ._option_table import KindOptions
+from ._options import fields_of, words
 from ._runner import run_function
 from ._slot import Slot, log
 from ._values import Json, to_json

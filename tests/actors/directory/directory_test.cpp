@@ -3,6 +3,7 @@
 
 #include "actors/directory/directory.hpp"
 
+#include "runtime/release.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 using namespace coppice;
@@ -60,6 +61,20 @@ CAF_TEST(a worker of another protocol is refused) {
   consume_messages();
   auto theirs = "protocol " + std::to_string(protocol_version + 1);
   CAF_CHECK(refused->find(theirs) != std::string::npos);
+}
+
+CAF_TEST(only a worker that knows the oldest served format is welcomed) {
+  start();
+  auto worker = make_worker("w1");
+  for (auto known : {0u, oldest_served_format - 1}) {
+    worker->format = known;
+    hello(worker);
+    CAF_CHECK_EQUAL(worker->welcome.error().message(),
+                    unsupported_node("w1").message);
+  }
+  worker->format = oldest_served_format;
+  hello(worker);
+  CAF_CHECK(!worker->welcome.has_error());
 }
 
 CAF_TEST(a worker that nobody can register is told that it is not known) {
@@ -124,6 +139,18 @@ CAF_TEST(so it is with the cluster group) {
   remove.mutable_manager()->set_remove("m2");
   for (auto* x : {&bind, &remove})
     CAF_CHECK_EQUAL(ask(*x).error().code(), number(ec::deadline_exceeded));
+}
+
+CAF_TEST(a shard whose replica has not started is listed without a leader) {
+  start_blank_manager();
+  self->send(front, lead_info{cluster_group, {}, {}, {}, {}, nullptr, 1, true});
+  proto::Request request;
+  request.mutable_shards();
+  auto groups = ask(request).shards().shards();
+  CAF_REQUIRE_EQUAL(groups.size(), 2);
+  CAF_CHECK_EQUAL(groups[0].leader(), "m3");
+  CAF_CHECK_EQUAL(groups[1].group(), shard_group(0));
+  CAF_CHECK_EQUAL(groups[1].leader(), "");
 }
 
 CAF_TEST(a node that is no manager says who is) {

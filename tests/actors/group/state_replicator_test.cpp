@@ -3,13 +3,10 @@
 
 #include "actors/group/state_replicator.hpp"
 
+#include "storage/old_formats.hpp"
 #include "tests/actors/manager_fixture.hpp"
+#include "tests/support/log_counter.hpp"
 
-#include <spdlog/sinks/base_sink.h>
-#include <spdlog/spdlog.h>
-
-#include <atomic>
-#include <mutex>
 #include <thread>
 
 using namespace coppice;
@@ -17,38 +14,6 @@ using namespace coppice::test;
 using namespace std::chrono_literals;
 
 namespace {
-
-/// While it lives, counts the log lines that contain some text.
-class log_counter : public spdlog::sinks::base_sink<std::mutex> {
-public:
-  explicit log_counter(std::string text) : text_(std::move(text)) {
-    // Not owned: it ends before the test does.
-    std::shared_ptr<spdlog::sinks::sink> own{this, [](auto*) {}};
-    before_ = spdlog::default_logger();
-    spdlog::set_default_logger(
-      std::make_shared<spdlog::logger>("counter", std::move(own)));
-  }
-
-  ~log_counter() override {
-    spdlog::set_default_logger(before_);
-  }
-
-  int count() const {
-    return count_;
-  }
-
-private:
-  void sink_it_(const spdlog::details::log_msg& x) override {
-    auto line = std::string_view{x.payload.data(), x.payload.size()};
-    count_ += line.find(text_) != std::string_view::npos;
-  }
-
-  void flush_() override {}
-
-  std::string text_;
-  std::shared_ptr<spdlog::logger> before_;
-  std::atomic<int> count_{0};
-};
 
 struct fixture : manager_fixture {
   static proto::Command submit_command(size_t bytes = 10) {
@@ -115,6 +80,32 @@ struct fixture : manager_fixture {
     return out;
   }
 
+  /// Starts the first of three founders, which leads, and the second.
+  void start_without_third() {
+    replicator_options.raft.voters = {1, 2, 3};
+    start_log();
+    auto second = replicator_options;
+    second.raft.id = 2;
+    second.raft.election_timeout = 1h;
+    cluster_store = unwrap(tables::open(folder.path() / "2", tables_setup()));
+    cluster = sys.spawn(state_replicator, second, cluster_disk, cluster_store);
+    auto link = [this](auto& from, uint64_t member, auto& to) {
+      self->send(from, peer_link_state{member, caf::actor_cast<peer_actor>(to),
+                                       tables_format});
+    };
+    link(replicator, 2, cluster);
+    link(cluster, 1, replicator);
+  }
+
+  /// Records a shard before the first raise, as the tables of an old cluster
+  /// have one.
+  void record_shard() {
+    proto::Command x;
+    x.mutable_shard()->add_founders(1);
+    CAF_REQUIRE_EQUAL(code(propose(x)), 0u);
+    CAF_REQUIRE_EQUAL(stored_format(), format);
+  }
+
   group_time time() const {
     return unwrap(store->read(
       [](const table_view& view, uint64_t) { return get_time(view); }));
@@ -176,7 +167,6 @@ CAF_TEST(state time goes on as the monotonic clock does) {
 CAF_TEST(state time is never behind the tables) {
   start_log();
   auto ahead = time().state_ms + 5'000'000;
-  // Set by an older manager from its wall clock.
   store->clock().set(ahead, sched.clock().now());
   propose(submit_command());
   store->clock().set(0, sched.clock().now());
@@ -186,58 +176,80 @@ CAF_TEST(state time is never behind the tables) {
   CAF_CHECK(time().state_ms >= ahead + 600'000);
 }
 
-CAF_TEST(as long as older managers may come state time is the wall clock) {
-  format = 1;
-  replicator_options.format = 1;
+CAF_TEST(a new cluster begins with the newest format and at the current date) {
+  format = first_tables_format;
+  replicator_options.group = cluster_group;
+  replicator_options.shards = 1;
+  replicator_options.upgrade_after = 1h;
   start_log();
-  pass(10min);
-  propose(submit_command());
-  auto now = time();
-  CAF_CHECK_EQUAL(now.state_ms, now.date_ms);
-  CAF_CHECK(std::abs(now.state_ms - wall_clock_ms()) < 60'000);
-  // All managers know a newer format.
-  self->send(replicator, cluster_facts{{}, 1, 2});
+  auto formats = formats_when_ready();
   pass(1s);
-  propose(submit_command());
-  pass(10min);
-  propose(submit_command());
-  CAF_CHECK(time().state_ms - now.state_ms >= 600'000);
+  CAF_CHECK_EQUAL(*formats, std::vector{tables_format});
+  CAF_CHECK(std::abs(time().state_ms - wall_clock_ms()) < 60'000);
 }
 
-CAF_TEST(only the first format of a new cluster comes without a wait) {
-  auto agreed = std::make_shared<uint32_t>(format = 1);
-  replicator_options.newest_format = [agreed] { return *agreed; };
-  replicator_options.upgrade_after = 1h;
-  start_cluster();
-  for (auto next : {5u, 6u}) {
-    *agreed = next;
-    pass(2s);
-    auto used = cluster_store->read(
-      [](const table_view& view, uint64_t) { return get_format(view); });
-    CAF_CHECK_EQUAL(used.value(), 5u);
-  }
+CAF_TEST(an old cluster gets the oldest served format at once and then waits) {
+  format = fleets_format;
+  replicator_options.group = cluster_group;
+  replicator_options.upgrade_after = 10s;
+  start_log();
+  record_shard();
+  auto formats = formats_when_ready();
+  pass(1s);
+  CAF_CHECK_EQUAL(*formats, std::vector{oldest_served_format});
+  pass(8s);
+  CAF_CHECK_EQUAL(stored_format(), oldest_served_format);
+  pass(3s);
+  CAF_CHECK_EQUAL(stored_format(), tables_format);
+}
+
+CAF_TEST(an absent member delays only the formats after the oldest served) {
+  format = first_tables_format;
+  replicator_options.group = cluster_group;
+  start_without_third();
+  auto formats = formats_when_ready();
+  pass(5s);
+  record_shard();
+  pass(1s);
+  CAF_CHECK_EQUAL(*formats, std::vector{oldest_served_format});
+  pass(20s);
+  CAF_CHECK_EQUAL(stored_format(), oldest_served_format);
 }
 
 CAF_TEST(a new shard is ready only when it has the format of its cluster) {
-  format = 1;
+  format = first_tables_format;
   start_log();
   auto formats = formats_when_ready();
   pass(1s);
   CAF_CHECK_EQUAL(*formats, std::vector{tables_format});
 }
 
-CAF_TEST(a shard stays ready while it leaves the first format) {
-  format = replicator_options.format = 1;
+CAF_TEST(an old shard does not wait for its cluster and stays ready later) {
+  format = replicator_options.format = fleets_format;
   start_log();
   auto formats = formats_when_ready();
+  pass(1s);
+  CAF_CHECK_EQUAL(stored_format(), oldest_served_format);
   self->send(replicator, cluster_facts{{}, 1, tables_format});
   pass(1s);
   CAF_CHECK_EQUAL(stored_format(), tables_format);
-  CAF_CHECK_EQUAL(*formats, std::vector{1u});
+  CAF_CHECK_EQUAL(*formats, std::vector{oldest_served_format});
+}
+
+CAF_TEST(a leader that cannot write its raise is not ready) {
+  format = kept_changes_format;
+  start_log();
+  disk->broken = true;
+  auto formats = formats_when_ready();
+  pass(2s);
+  CAF_CHECK(formats->empty());
+  disk->broken = false;
+  pass(1s);
+  CAF_CHECK_EQUAL(*formats, std::vector{tables_format});
 }
 
 CAF_TEST(a new cluster makes its shards once its format is known or overdue) {
-  format = 1;
+  format = first_tables_format;
   replicator_options.group = cluster_group;
   replicator_options.shards = 1;
   replicator_options.newest_format = [] { return 0; };
@@ -252,27 +264,15 @@ CAF_TEST(a new cluster makes its shards once its format is known or overdue) {
   CAF_CHECK(formats->empty());
   CAF_CHECK_EQUAL(count_shards(), 0u);
   pass(2s);
-  CAF_CHECK_EQUAL(*formats, std::vector{1u});
+  CAF_CHECK_EQUAL(*formats, std::vector{oldest_served_format});
   CAF_CHECK_EQUAL(count_shards(), 1u);
 }
 
 CAF_TEST(a new cluster gets its format although a founder stays away) {
-  format = 1;
+  format = first_tables_format;
   replicator_options.group = cluster_group;
   replicator_options.shards = 1;
-  replicator_options.raft.voters = {1, 2, 3};
-  start_log();
-  auto second = replicator_options;
-  second.raft.id = 2;
-  second.raft.election_timeout = 1h; // The first one leads.
-  cluster_store = unwrap(tables::open(folder.path() / "2", tables_setup()));
-  cluster = sys.spawn(state_replicator, second, cluster_disk, cluster_store);
-  auto link = [this](auto& from, uint64_t member, auto& to) {
-    self->send(from, peer_link_state{member, caf::actor_cast<peer_actor>(to),
-                                     tables_format});
-  };
-  link(replicator, 2, cluster);
-  link(cluster, 1, replicator);
+  start_without_third();
   auto formats = formats_when_ready();
   pass(9s);
   CAF_CHECK(formats->empty());

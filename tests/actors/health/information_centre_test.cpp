@@ -6,7 +6,9 @@
 #include "actors/directory/lead_info.hpp"
 #include "runtime/health/node_message.hpp"
 #include "runtime/health/node_rules.hpp"
+#include "runtime/release.hpp"
 #include "tests/actors/health_fixture.hpp"
+#include "tests/support/log_counter.hpp"
 
 using namespace coppice;
 using namespace coppice::test;
@@ -339,6 +341,21 @@ CAF_TEST(nodes of another cluster or protocol are refused) {
   CAF_CHECK_EQUAL(enter("a", 1)->said.error().code(),
                   static_cast<uint32_t>(ec::invalid_argument));
   CAF_CHECK_EQUAL(state_of("a"), "");
+}
+
+CAF_TEST(a node of an unsupported release is refused and logged once) {
+  start();
+  auto line = unsupported_node("a").message;
+  const log_counter logged{line};
+  for (auto* old : {"", "0.6.0", "0.12.0"}) {
+    version = old;
+    auto refused = enter("a", 1);
+    CAF_CHECK_EQUAL(refused->said.error().message(), line);
+  }
+  CAF_CHECK_EQUAL(logged.count(), 1);
+  CAF_CHECK_EQUAL(state_of("a"), "");
+  version = "0.13.0";
+  CAF_CHECK(!enter("a", 2)->said.has_error());
 }
 
 CAF_TEST(a new centre knows the nodes and gives them all the time) {

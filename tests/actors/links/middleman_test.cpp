@@ -4,6 +4,7 @@
 #include "actors/links/middleman.hpp"
 
 #include "actors/messages.hpp"
+#include "tests/support/publish.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -140,9 +141,9 @@ public:
     is_read = false;
     may_go_on = false;
     adder_ = server_.spawn(adder, 1);
-    auto opened
-      = net::publish(server_, caf::actor_cast<caf::strong_actor_ptr>(adder_),
-                     {}, "127.0.0.1", 0);
+    auto opened = coppice::test::publish(
+      server_, caf::actor_cast<caf::strong_actor_ptr>(adder_), {}, "127.0.0.1",
+      0);
     CAF_REQUIRE(opened);
     port_ = *opened;
   }

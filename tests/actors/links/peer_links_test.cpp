@@ -6,6 +6,9 @@
 #include "actors/directory/lead_info.hpp"
 #include "actors/replies.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/release.hpp"
+#include "storage/tables/formats.hpp"
+#include "tests/support/log_counter.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/event_based_actor.hpp>
@@ -98,6 +101,7 @@ struct fixture : test_coordinator_fixture<> {
     other->hello.set_node("a");
     other->hello.set_member(1);
     other->hello.set_protocol(protocol_version);
+    other->hello.set_format(oldest_served_format);
     other->hello.set_blank(true);
     other->hello.add_groups(cluster_group);
     front = sys.spawn(fake_directory, other);
@@ -295,13 +299,30 @@ CAF_TEST(a manager that is too old for the cluster is refused) {
   group_roster x;
   x.group = cluster_group;
   x.members = {1, 2};
-  x.format = 2;
+  x.format = tables_format;
   self->send(links, x);
   consume_messages();
   auto said = introduce();
   CAF_CHECK(said.error().message().find("too old") != std::string::npos);
-  other->hello.set_format(2);
+  other->hello.set_format(tables_format);
   CAF_CHECK(!introduce().has_error());
+}
+
+CAF_TEST(a manager of an unsupported release is refused and logged once) {
+  auto line = unsupported_node("a").message;
+  const test::log_counter logged{line};
+  other->replica = make_replica();
+  start_replica();
+  for (auto known : {0u, oldest_served_format - 1}) {
+    other->hello.set_format(known);
+    auto said = introduce();
+    CAF_CHECK_EQUAL(said.error().message(), line);
+  }
+  CAF_CHECK(!reachable);
+  CAF_CHECK_EQUAL(logged.count(), 1);
+  other->hello.set_format(oldest_served_format);
+  CAF_CHECK(!introduce().has_error());
+  CAF_CHECK(reachable);
 }
 
 CAF_TEST(a copy of the own data folder is refused) {

@@ -6,6 +6,7 @@
 #include "actors/links/middleman.hpp"
 #include "actors/links/tcp_dial.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "tests/support/publish.hpp"
 
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
@@ -95,8 +96,9 @@ struct fixture {
   }
 
   uint16_t publish(const directory_actor& x) {
-    auto port = net::publish(manager, caf::actor_cast<caf::strong_actor_ptr>(x),
-                             manager.message_types(x), "127.0.0.1", 0);
+    auto port = coppice::test::publish(
+      manager, caf::actor_cast<caf::strong_actor_ptr>(x),
+      manager.message_types(x), "127.0.0.1", 0);
     CAF_REQUIRE(port);
     return *port;
   }
@@ -224,8 +226,9 @@ CAF_TEST(an actor of another interface is no manager) {
       return {[](const proto::Request&) { return proto::Reply{}; }};
     },
     0);
-  auto port = net::publish(manager, caf::actor_cast<caf::strong_actor_ptr>(api),
-                           manager.message_types(api), "127.0.0.1", 0);
+  auto port = coppice::test::publish(
+    manager, caf::actor_cast<caf::strong_actor_ptr>(api),
+    manager.message_types(api), "127.0.0.1", 0);
   CAF_REQUIRE(port);
   start({*port});
   CAF_CHECK(!dial());

@@ -30,6 +30,7 @@ CAF_TEST(a command is told its port and who it is) {
   CAF_CHECK(std::filesystem::is_directory(environment["COPPICE_DATA"]));
   environment.erase("COPPICE_DATA");
   CAF_CHECK(environment == expected);
+  CAF_CHECK(std::filesystem::is_empty(command().working_folder()));
   auto output = (folder.path() / "services" / "web-1.log").string();
   CAF_CHECK_EQUAL(command().log_file(), output);
 }

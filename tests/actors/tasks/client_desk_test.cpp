@@ -128,6 +128,42 @@ CAF_TEST(a client leases a task and finishes it) {
   CAF_CHECK_EQUAL(done.attempts(0).node(), "client:c1");
 }
 
+CAF_TEST(what only nodes can do is refused for the task of a client) {
+  auto spec = noop();
+  spec.set_kind("exec");
+  spec.mutable_exec()->add_argv("true");
+  auto id = submit(spec);
+  auto commands = wish();
+  commands.mutable_lease_tasks()->set_kinds(0, "exec");
+  save(lease(commands), "work");
+  std::vector<proto::Request> requests(3);
+  requests[0].mutable_folder()->set_id(id);
+  requests[1].mutable_series()->set_id(id);
+  requests[2].mutable_regenerate_task()->set_id(id);
+  for (auto& x : requests)
+    CAF_CHECK(ask(x).error().message().contains("by a scheduling client"));
+}
+
+CAF_TEST(the leader enforces a time limit that a change gives to a client) {
+  auto spec = noop();
+  spec.set_kind("exec");
+  spec.mutable_exec()->add_argv("true");
+  proto::Request x;
+  x.mutable_change()->set_id(submit(spec));
+  auto commands = wish();
+  commands.mutable_lease_tasks()->set_kinds(0, "exec");
+  auto held = lease(commands);
+  auto& change = *x.mutable_change()->mutable_change();
+  change.add_options("attempt_timeout");
+  *change.mutable_values()->mutable_timeouts()->mutable_attempt()
+    = to_proto(2'000ms);
+  CAF_CHECK(ask(x).has_change());
+  pass_alive(held, 1s);
+  CAF_CHECK(progress(held).client_lease().stop() == proto::REASON_UNSPECIFIED);
+  pass_alive(held, 1'600ms);
+  CAF_CHECK(progress(held).client_lease().stop() == proto::ATTEMPT_TIMEOUT);
+}
+
 CAF_TEST(finishes that exceed one entry of the log together are accepted) {
   constexpr auto count = 100;
   replicator_options.raft.max_entry_bytes = size_t{1} << 20;

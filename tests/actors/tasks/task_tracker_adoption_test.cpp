@@ -2,7 +2,6 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "proto/node_list.pb.h"
-#include "storage/tables/formats.hpp"
 #include "tests/actors/manager_fixture.hpp"
 
 #include <memory>
@@ -41,10 +40,7 @@ struct fixture : manager_fixture {
     return x;
   }
 
-  void send_node_update(node_entry row, bool adopts = true) {
-    proto::NodeCard card;
-    card.set_adopts(adopts);
-    row.card = card.SerializeAsString();
+  void send_node_update(const node_entry& row) {
     caf::anon_send(tracker,
                    node_news{std::make_shared<std::vector<node_entry>>(1, row),
                              std::make_shared<state_clock>()});
@@ -81,19 +77,10 @@ CAF_TEST(a lease follows each incarnation that claims it) {
   CAF_CHECK(task(id).state() == proto::SUCCEEDED && fenced("n1") == 0);
 }
 
-CAF_TEST(an older format adopts nothing) {
-  format = scripts_format;
-  replicator_options.format = scripts_format;
-  begin();
-  CAF_CHECK(adopt(2)->welcome.obsolete_size() == 1);
-}
-
-CAF_TEST(a refused connection ends a command only if its node cannot adopt) {
+CAF_TEST(a refused connection does not end a command) {
   begin();
   send_node_update(crashed_node);
   CAF_CHECK(is_first_attempt_running());
-  send_node_update(crashed_node, false);
-  CAF_CHECK(!is_first_attempt_running());
 }
 
 CAF_TEST(a node that returns after its lease has lost its command) {

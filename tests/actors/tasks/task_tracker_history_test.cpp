@@ -150,6 +150,16 @@ CAF_TEST(what has not ended stays whatever its age) {
   CAF_CHECK_EQUAL(task(waiting).state(), proto::WAITING);
 }
 
+CAF_TEST(a log is not complete before its attempt has ended) {
+  // A node that has not received the attempt yet claims that it is.
+  auto worker = connect();
+  proto::Request request;
+  request.mutable_log()->set_id(submit());
+  pull(worker, 1);
+  auto reply = ask(request);
+  CAF_CHECK(!reply.log().data().empty() && !reply.log().complete());
+}
+
 CAF_TEST(nothing is proposed twice while the answer is to come) {
   auto ids = many_ended(10);
   disk->broken = true;

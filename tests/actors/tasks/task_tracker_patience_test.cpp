@@ -51,10 +51,8 @@ struct fixture : manager_fixture {
   }
 
   void send_node_update(node_state state, down_cause cause) {
-    proto::NodeCard card;
-    card.set_adopts(true);
     std::vector<node_entry> rows{
-      {{"n1", 1}, state, cause, card.SerializeAsString(), {}, 0},
+      {{"n1", 1}, state, cause, {}, {}, 0},
       {{"m1", 1}, node_state::healthy, down_cause::none, {}, {}, 0}};
     caf::anon_send(tracker,
                    node_news{std::make_shared<std::vector<node_entry>>(rows),

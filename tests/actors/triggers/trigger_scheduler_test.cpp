@@ -5,7 +5,6 @@
 
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/node_list_rows.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
 
@@ -79,8 +78,6 @@ state_replicator_actor::behavior_type play_log(state_replicator_actor::pointer,
 struct fixture : test_coordinator_fixture<> {
   fixture() {
     log.now_ms = begin_ms;
-    unwrap(log.store().apply(
-      [](table_view& view) { put_format(view, tables_format); }, {{1, 1}, {}}));
     front = sys.spawn(play_front, &shards);
     replicator = sys.spawn(play_log, &log);
     trigger_scheduler_options options;

@@ -73,7 +73,7 @@ struct fixture : test_coordinator_fixture<> {
     start.launch_id = 5;
     observer = sys.spawn(fake_observer, log);
     start.key = {{1, 1, 42}, 3};
-    start.folder = folder.path() / "attempts/1.1.42/3";
+    start.folder = folder.path() / "shard/attempts/1.1.42-3";
     start.log_file = folder.path() / "logs/1.1.42/3.log";
     spec.set_kind("exec");
     spec.mutable_exec()->add_argv("/bin/sh");
@@ -173,7 +173,8 @@ CAF_TEST(a command gets what its spec says and what it must know) {
   launch();
   CAF_CHECK_EQUAL(command().argv_size(), 3);
   CAF_CHECK_EQUAL(command().standard_input(), "input");
-  CAF_CHECK_EQUAL(command().working_folder(), start.folder.string());
+  CAF_CHECK_EQUAL(command().working_folder(),
+                  (folder.path() / "shard/tasks/1.1.42/work").string());
   CAF_CHECK_EQUAL(command().log_file(), start.log_file.string());
   CAF_CHECK_EQUAL(command().limits().address_space_bytes(), 1u << 20);
   CAF_CHECK_EQUAL(command().limits().open_files(), 32u);
@@ -193,6 +194,23 @@ CAF_TEST(a command finds the last checkpoint in a file) {
   launch();
   auto path = environment()["COPPICE_CHECKPOINT"];
   CAF_CHECK_EQUAL(read_file(path), *start.checkpoint);
+}
+
+CAF_TEST(the only file that a command had changed is in its folder again) {
+  start.checkpoint = "at 5";
+  auto& named
+    = *start.checkpoints.emplace_back().mutable_info()->mutable_named();
+  named.set_path("state");
+  named.set_mode(0600);
+  launch();
+  CAF_CHECK_EQUAL(read_file(command().working_folder() + "/state"), "at 5");
+}
+
+CAF_TEST(a success that has written nothing leaves no folder) {
+  launch();
+  CAF_CHECK_EQUAL(exit_with(0).outcome(), proto::SUCCEEDED);
+  CAF_CHECK(is_empty(folder.path() / "shard/attempts")
+            && is_empty(folder.path() / "shard/tasks"));
 }
 
 CAF_TEST(an attempt has started when its program runs) {
@@ -249,7 +267,7 @@ CAF_TEST(a command that cannot be started fails with the reason) {
 }
 
 CAF_TEST(a folder that cannot be made costs no try) {
-  std::ofstream{folder.path() / "attempts"} << "in the way";
+  std::ofstream{folder.path() / "shard"} << "in the way";
   launch();
   CAF_CHECK(log->launched.empty());
   CAF_CHECK(end().reason() == proto::REFUSED_BY_NODE);
@@ -296,21 +314,21 @@ CAF_TEST(an adopted checkpoint is saved unless it has changed since) {
 
 CAF_TEST(a checkpoint is read from the working folder and remains there) {
   launch();
-  std::ofstream{start.folder / "state.bin"} << "half of it";
+  std::ofstream{start.folder / "work/state.bin"} << "half of it";
   line("checkpoint state.bin");
   auto saved = log->all<run_checkpoint>();
   CAF_REQUIRE_EQUAL(saved.size(), 1u);
   CAF_CHECK_EQUAL(saved[0].bytes, "half of it");
-  CAF_CHECK(std::filesystem::exists(start.folder / "state.bin"));
+  CAF_CHECK(std::filesystem::exists(start.folder / "work/state.bin"));
 }
 
 CAF_TEST(a checkpoint that cannot be read is noted in the output) {
   launch();
   line("checkpoint nowhere");
-  std::filesystem::create_directory(start.folder / "folder");
+  std::filesystem::create_directory(start.folder / "work/folder");
   line("checkpoint folder");
-  std::ofstream{start.folder / "large"}.flush();
-  std::filesystem::resize_file(start.folder / "large",
+  std::ofstream{start.folder / "work/large"}.flush();
+  std::filesystem::resize_file(start.folder / "work/large",
                                max_checkpoint_bytes + 1);
   line("checkpoint large");
   sched.advance_time(60ms);
@@ -325,7 +343,7 @@ CAF_TEST(of many checkpoints the last readable one is saved before the end) {
   launch();
   for (auto* name : {"old", "new"}) {
     std::ofstream{start.folder / name} << name;
-    digest.add({std::string{"checkpoint "} + name}, 1);
+    digest.add({std::string{"checkpoint ../"} + name}, 1);
   }
   digest.add({"checkpoint nowhere"}, 1);
   tell(digest.take_news());

@@ -21,7 +21,7 @@ struct fixture : test::executor_fixture {
   }
 
   /// Assigns and starts a command that has restart files.
-  void begin(bool may_regenerate = true) {
+  void begin(bool may_regenerate = true, std::optional<uint32_t> rank = {}) {
     auto x = make(key(1), "exec");
     proto::TaskSpec spec;
     spec.set_kind("exec");
@@ -29,6 +29,10 @@ struct fixture : test::executor_fixture {
     *spec.mutable_timeouts()->mutable_stop() = to_proto(2min);
     x.set_spec(spec.SerializeAsString());
     x.set_may_regenerate(may_regenerate);
+    if (rank) {
+      x.mutable_rank()->set_number(*rank);
+      x.mutable_rank()->set_nodes(2);
+    }
     assign({x});
     run = runs.at(key(1));
     say(run_started{1});
@@ -110,6 +114,33 @@ CAF_TEST(a worn task is regenerated with its evidence) {
   auto end = save_slowly();
   CAF_CHECK(end.reason() == proto::TASK_REGENERATED);
   CAF_CHECK(end.regeneration().evidence(0).name() == "memory");
+}
+
+CAF_TEST(a later rank only reports its leak) {
+  begin(true, 1);
+  run_near_memory_limit worn;
+  worn.evidence.set_name("memory");
+  say(worn);
+  pass(1s);
+  CAF_CHECK(std::ranges::any_of(script->reports, [](auto& x) {
+    return x.attempts_size() == 1
+           && x.attempts(0).rank().leak().name() == "memory of rank 1";
+  }));
+  CAF_CHECK(run->wanted_checkpoints == 0 && run->stops.empty());
+}
+
+CAF_TEST(rank 0 is regenerated for the leak of another rank) {
+  begin(true, 0);
+  proto::StopAttempts x;
+  assign_ref(*x.add_ranks()->mutable_ref(), key(1));
+  x.mutable_ranks(0)->mutable_leak()->set_name("memory of rank 1");
+  self->send(aut, x);
+  consume_messages();
+  say(run_may_stop{});
+  auto end = save_slowly();
+  CAF_CHECK(end.reason() == proto::TASK_REGENERATED);
+  CAF_CHECK(end.regeneration().cause() == proto::WEAR);
+  CAF_CHECK(end.regeneration().evidence(0).name() == "memory of rank 1");
 }
 
 CAF_TEST(one that is left alone is regenerated only by hand) {

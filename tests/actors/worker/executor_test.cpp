@@ -47,12 +47,12 @@ CAF_TEST(a worker that is refused tries again later and later) {
   CAF_CHECK(!script->pulls.empty());
 }
 
-CAF_TEST(an idle worker reports and pulls at least each keep alive interval) {
+CAF_TEST(an idle worker reports each keep alive interval and pulls only once) {
   start();
   script->pulls.clear();
   pass(10s);
   CAF_CHECK(script->reports.size() >= 8 && script->reports.size() <= 12);
-  CAF_CHECK(script->pulls.size() >= 8 && script->pulls.size() <= 12);
+  CAF_CHECK(script->pulls.empty());
   CAF_CHECK_EQUAL(script->reports.back().node(), "n1");
   CAF_CHECK_EQUAL(script->reports.back().number(), script->reports.size());
 }

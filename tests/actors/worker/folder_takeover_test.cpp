@@ -1,14 +1,14 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "actors/worker/kinds/folder_takeover.hpp"
+#include "worker/folders/folder_takeover.hpp"
 
-#include "actors/worker/folder_record.hpp"
 #include "actors/worker/inherited_folders.hpp"
-#include "actors/worker/stable_path.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/worker/folder_rules.hpp"
 #include "tests/support/temp_folder.hpp"
+#include "worker/folders/folder_record.hpp"
+#include "worker/folders/stable_path.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -23,11 +23,12 @@ namespace {
 struct fixture {
   fixture() {
     fs::create_directories(old_folder / "work/frames");
-    for (auto* name : {"state", "frames/1", "lock"})
+    for (auto* name : {"state", "frames/1", "plot", "lock"})
       std::ofstream{old_folder / "work" / name} << name;
     fs::create_symlink(old_folder / "work/state", old_folder / "work/latest");
     files.add_resume("latest");
     files.add_outputs("frames");
+    files.add_excludes("lock");
     record.set_work_id(7);
     record.set_working_folder(old_folder / "work");
     write_record(old_folder, record);
@@ -54,16 +55,16 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(folder_takeover_tests, fixture)
 
-CAF_TEST(a new attempt gets restart files and outputs and nothing else) {
+CAF_TEST(a new attempt gets all that is not excluded) {
   retire_attempt_folders(paths, {}, {}).wait();
   CAF_CHECK(find_reusable_folders(paths).at(first.task).is_unsaved);
   CAF_CHECK(peek_record(paths.places_of(first)).value().work_id() == 7);
   CAF_REQUIRE(
     take_restart_files(paths.places_of(first), at, files).is_complete);
-  CAF_CHECK_EQUAL(text_of("latest") + text_of("frames/1") + text_of("lock"),
-                  "stateframes/1missing");
+  CAF_CHECK_EQUAL(text_of("latest") + text_of("frames/1") + text_of("plot")
+                    + text_of("lock"),
+                  "stateframes/1plotmissing");
   CAF_CHECK(find_reusable_folders(paths).empty());
-  CAF_CHECK(fs::exists(paths.places_of(first).back() / "work/lock"));
 }
 
 CAF_TEST(the stable path is not used while processes may write to it) {

@@ -96,9 +96,10 @@ CAF_TEST(
   auto lost = runs.at(key(1));
   run({make(key(3), "bug")});
   CAF_CHECK_EQUAL(lost->stops.size(), 1u);
-  auto pulls = script->pulls.size();
   pass(2s);
-  CAF_REQUIRE(script->pulls.size() > pulls);
+  CAF_REQUIRE_EQUAL(script->hellos.size(), 2u);
+  CAF_CHECK(script->pulls.back().connection()
+            == script->hellos.back().connection());
   CAF_CHECK_EQUAL(script->pulls.back().free(), 4u);
   // Its later events reach nobody.
   auto reports = script->finishes().size();

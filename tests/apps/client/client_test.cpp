@@ -5,6 +5,7 @@
 
 #include "apps/client/basp_codec.hpp"
 #include "runtime/os/endpoints.hpp"
+#include "runtime/release.hpp"
 #include "tests/apps/fake_node.hpp"
 #include "tests/support/reserved_port.hpp"
 #include "tests/support/seeds.hpp"
@@ -185,6 +186,29 @@ CAF_TEST(a refusal is an answer) {
   auto reply = x.ask(nodes_request());
   CAF_REQUIRE(reply);
   CAF_CHECK(reply.value().has_error());
+}
+
+CAF_TEST(the release of a manager is checked once before the first change) {
+  std::atomic<int> checks{0};
+  fake_node node{[&checks](const proto::Request& x) {
+    checks += x.has_managers() ? 1 : 0;
+    // It has started on stored data, and no leader has raised that yet.
+    proto::Reply reply;
+    reply.mutable_managers()->set_format(oldest_served_format - 1);
+    reply.mutable_managers()->set_node(x.client_version());
+    reply.set_incomplete("it may be out of date");
+    return reply;
+  }};
+  client x{quick(node.port())};
+  auto reply = x.ask(nodes_request());
+  CAF_CHECK(reply && is_supported_release(reply.value().managers().node()));
+  proto::Request request;
+  request.mutable_stop();
+  CAF_CHECK(x.ask(request));
+  CAF_CHECK_EQUAL(checks.load(), 0);
+  request.mutable_cancel();
+  CAF_CHECK(x.ask(request) && x.ask(request));
+  CAF_CHECK_EQUAL(checks.load(), 1);
 }
 
 CAF_TEST(nobody listens) {
@@ -394,13 +418,13 @@ CAF_TEST(a node that does not lead yet is asked again) {
 
 CAF_TEST(a regeneration waits for a leader but is not asked for twice) {
   std::atomic<int> asked{0};
-  fake_node node{[&asked](const proto::Request&) {
+  fake_node node{test::of_this_release([&asked](const proto::Request&) {
     proto::Reply reply;
     // The second time, nobody knows whether it begins.
     reply.mutable_error()->set_code(static_cast<uint32_t>(
       ++asked == 1 ? ec::not_leader : ec::deadline_exceeded));
     return reply;
-  }};
+  })};
   client x{quick(node.port())};
   proto::Request request;
   request.mutable_regenerate()->set_target("n1");
@@ -431,7 +455,7 @@ CAF_TEST(what a worker did not answer in time is not asked again) {
 
 CAF_TEST(a batch of which a part is in doubt is submitted again) {
   std::atomic<int> asked{0};
-  fake_node node{[&asked](const proto::Request&) {
+  fake_node node{test::of_this_release([&asked](const proto::Request&) {
     proto::Reply reply;
     auto* first = reply.mutable_submit()->add_items();
     first->set_id("1.1.1");
@@ -443,7 +467,7 @@ CAF_TEST(a batch of which a part is in doubt is submitted again) {
     else
       second->set_id("1.1.2");
     return reply;
-  }};
+  })};
   client x{quick(node.port())};
   proto::Request request;
   request.mutable_submit()->add_specs();
@@ -458,14 +482,14 @@ CAF_TEST(a batch of which a part is in doubt is submitted again) {
 CAF_TEST(a manager that is cut off from the leader of one shard is left) {
   std::atomic<int> asked{0};
   // It always answers for one of the shards only.
-  fake_node cut_off{[&asked](const proto::Request&) {
+  fake_node cut_off{test::of_this_release([&asked](const proto::Request&) {
     ++asked;
     proto::Reply reply;
     reply.mutable_submit()->add_items()->set_id("1.1.1");
     reply.mutable_submit()->add_items()->mutable_error()->set_code(
       static_cast<uint32_t>(ec::not_leader));
     return reply;
-  }};
+  })};
   fake_node other{[](const proto::Request&) {
     proto::Reply reply;
     reply.mutable_submit()->add_items()->set_id("1.1.1");

@@ -5,6 +5,7 @@
 
 #include "apps/commands/commands.hpp"
 #include "apps/commands/task/bulk_submit.hpp"
+#include "storage/tables/formats.hpp"
 #include "tests/apps/fake_node.hpp"
 #include "tests/support/reserved_port.hpp"
 
@@ -87,7 +88,7 @@ public:
   proto::RegenerateReply regenerations;
 
   /// Format that the managers report.
-  std::atomic<uint32_t> format{0};
+  std::atomic<uint32_t> format{oldest_served_format};
 
   std::atomic<size_t> largest_batch{0};
   std::atomic<size_t> submits{0};

@@ -115,6 +115,7 @@ CAF_TEST(what is not understood is named in one line) {
   says({"retry", "1.1.1", "--latest", "--ram=1G"},
        "cannot be combined with task options");
   says({"retry", "1.1.1", "--keep-progress"}, "--latest");
+  says({"retry", "1.1.1", "--reuse", "a"}, "--latest");
   says({"task"}, "task id");
   says({"task", "1.1"}, "'1.1'");
   says({"task", "1.1.x\n"}, "\\n");

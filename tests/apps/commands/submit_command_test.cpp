@@ -43,6 +43,19 @@ CAF_TEST(bad lines are reported and the others go on) {
     CAF_CHECK(complains(part));
 }
 
+CAF_TEST(a byte order mark declares the encoding) {
+  std::string wide;
+  for (auto c : noop_line(1) + noop_line(2))
+    wide += {c, '\0'};
+  CAF_CHECK(submit(wide) == exit_code::usage);
+  CAF_CHECK(complains("UTF-16 without a byte order mark"));
+  CAF_CHECK(submit("\xFF\xFE" + wide) == exit_code::success);
+  CAF_CHECK_EQUAL(ids.size(), 2u);
+  CAF_CHECK(submit("\uFEFF" + noop_line(3) + "\uFEFF" + noop_line(4))
+            == exit_code::success);
+  CAF_CHECK_EQUAL(ids.size(), 2u);
+}
+
 CAF_TEST(what is refused of a batch is told apart from what is accepted) {
   std::string large = "{\"kind\":\"large\"}\n";
   CAF_CHECK(submit(noop_line(1) + large + large + noop_line(2) + large)
@@ -94,21 +107,32 @@ CAF_TEST(a file that cannot be read is a usage error) {
   CAF_CHECK(run({"submit", "/"}) == exit_code::usage);
 }
 
-CAF_TEST(no command sends what an older cluster would ignore) {
-  store.format = scripts_format;
-  CAF_CHECK(run({"run", "--secret=key", "--", "true"}) == exit_code::refused);
-  CAF_CHECK(complains("does not support secrets yet"));
-  CAF_CHECK(submit(R"({"kind":"exec","exec":{"resources":{"gpus":1}}})")
+CAF_TEST(no command sends what the format does not allow yet) {
+  auto once = R"({"kind":"noop","retry":{"onceByDefault":true}})";
+  CAF_CHECK(submit(once) == exit_code::refused);
+  CAF_CHECK(complains("does not support retry.once_by_default yet"));
+  CAF_CHECK(run({"service", "move", "p/db", "--afresh"}) == exit_code::refused);
+  CAF_CHECK(complains("does not support --afresh yet"));
+  CAF_CHECK(run({"trigger", "resume", "p/t", "--discard"})
             == exit_code::refused);
-  CAF_CHECK(complains("does not support cpus, ram or gpus yet"));
-  test::temp_folder folder;
-  auto file = folder.path() / "alert.toml";
-  std::ofstream{file} << "[trigger.\"ops/alert\"]\non = 'failed:*'\n"
-                         "script = 'true'\n";
-  CAF_CHECK(run({"apply", file.string()}) == exit_code::refused);
-  CAF_CHECK(complains("does not support triggers on failures yet"));
+  CAF_CHECK(complains("does not support --discard yet"));
   CAF_CHECK_EQUAL(store.submits.load(), 0u);
   CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::success);
+  store.format = tables_format;
+  CAF_CHECK(submit(once) == exit_code::success);
+}
+
+CAF_TEST(a manager of an unsupported release is only read) {
+  store.format = oldest_served_format - 1;
+  CAF_CHECK(run({"run", "--", "true"}) == exit_code::no_cluster);
+  auto text = err.str();
+  CAF_CHECK_EQUAL(text,
+                  "coppice: the manager at 127.0.0.1:" + std::to_string(port)
+                    + " runs a version before 0.13, which this client does not "
+                      "support: upgrade it\n");
+  CAF_CHECK(submit(test::noop_line(1)) == exit_code::no_cluster);
+  CAF_CHECK_EQUAL(store.submits.load(), 0u);
+  CAF_CHECK(run({"tasks", "--all"}) == exit_code::success);
 }
 
 CAF_TEST(apply names the key and the line of a local file that is missing) {
@@ -131,11 +155,6 @@ CAF_TEST(apply names the key and the line of a local file that is missing) {
                          "[jobs.a]\ncommand = 'x'\ninput = 'here'";
   CAF_CHECK(run({"apply", file.string()}) == exit_code::usage);
   CAF_CHECK(complains("f.toml:3: jobs.a.input: 'missing'"));
-}
-
-CAF_TEST(managers that report no format get what they may know) {
-  CAF_CHECK(run({"run", "--in=1h", "--", "true"}) == exit_code::success);
-  CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::refused);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

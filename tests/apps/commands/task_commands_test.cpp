@@ -123,8 +123,7 @@ CAF_TEST(a result keeps its lines and one that is too large is reported) {
   CAF_CHECK(run({"result", "a\nb"}) == exit_code::success);
   CAF_CHECK(run({"result", large + "yz"}) == exit_code::usage);
   CAF_CHECK(complains("more than 16 KiB"));
-  CAF_CHECK(task.written()
-            == "result a b\nresult-lines a\\nb\nresult " + large + "\n");
+  CAF_CHECK(task.written() == "result-lines a\\nb\nresult " + large + "\n");
 }
 
 CAF_TEST(a checkpoint is copied into the folder of the attempt) {

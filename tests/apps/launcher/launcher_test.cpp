@@ -8,6 +8,8 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <array>
+#include <cstdlib>
 #include <fstream>
 #include <sstream>
 
@@ -25,6 +27,19 @@ std::string contents(const std::string& file) {
 }
 
 } // namespace
+
+CAF_TEST(a command does not inherit the slurm job of its node) {
+  // NOLINTBEGIN(concurrency-mt-unsafe): this suite has one thread.
+  const std::array names{"SLURM_JOB_ID", "SLURM_ARRAY_TASK_ID", "SLURM_CONF"};
+  for (auto* name : names)
+    setenv(name, "7", 1);
+  fixture node;
+  for (auto* name : names)
+    unsetenv(name);
+  // NOLINTEND(concurrency-mt-unsafe)
+  CAF_CHECK_EQUAL(node.run(node.shell(1, "env | grep ^SLURM_")), 0);
+  CAF_CHECK_EQUAL(contents(node.path("log")), "SLURM_CONF=7\n");
+}
 
 CAF_TEST_FIXTURE_SCOPE(launcher_tests, fixture)
 

@@ -4,10 +4,15 @@
 // Tests how the launcher keeps a command's logs and output files complete, and
 // how it stops and pauses commands.
 
+#include "apps/launcher/late_outputs.hpp"
+#include "runtime/os/boot_time.hpp"
 #include "runtime/os/files.hpp"
 #include "tests/apps/launcher/launcher_fixture.hpp"
 
 #include <filesystem>
+#include <format>
+#include <fstream>
+#include <tuple>
 
 using namespace coppice;
 
@@ -28,6 +33,7 @@ struct fixture : test::launcher_fixture {
     x.mutable_leftovers()->set_linger_ms(100);
     x.mutable_leftovers()->set_writing_ms(writing_ms);
     x.mutable_leftovers()->add_outputs("ou*");
+    x.mutable_leftovers()->add_excludes("*.log");
     start(x);
     started();
     return exited();
@@ -96,12 +102,82 @@ CAF_TEST(leftovers may finish an output that is open or missing) {
   }
 }
 
-CAF_TEST(other leftovers get no more time and writers not for ever) {
-  for (auto [script, ms] :
-       {std::pair{"echo >out; sleep 1000 <out &", 3'600'000},
-        {"sleep 1000 >out & exit 1", 3'600'000},
-        {"sleep 1000 >out &", 300}})
-    CAF_CHECK(run_with_output(script, ms).left_behind_size() == 1);
+CAF_TEST(
+  a recent change after the exit shows a writer and so does a late start) {
+  using namespace std::chrono_literals;
+  proto::CommandRecord x;
+  x.set_folder(folder.path());
+  x.mutable_leftovers()->add_outputs("ou*");
+  x.mutable_leftovers()->set_linger_ms(3'600'000);
+  auto is_busy = [&](const std::vector<pid_t>& leftovers) {
+    output_probe probe;
+    auto found = output_probe::finding::pending;
+    CAF_REQUIRE(test::eventually([&] {
+      found = probe.check(x, leftovers);
+      return found != output_probe::finding::pending;
+    }));
+    return found == output_probe::finding::busy;
+  };
+  start_parent_and_child();
+  std::ofstream{path("out")} << "row";
+  x.set_exited_ns((read_boot_time() - 1min).count());
+  x.mutable_leftovers()->add_excludes("*");
+  CAF_CHECK(!is_busy({}) && is_busy({child}));
+  x.mutable_leftovers()->clear_excludes();
+  CAF_CHECK(is_busy({}));
+  x.set_exited_ns((read_boot_time() + 2s).count());
+  CAF_CHECK(!is_busy({}) && !is_busy({getpid()}));
+  x.set_exited_ns(0);
+  x.mutable_leftovers()->set_linger_ms(0);
+  CAF_CHECK(!is_busy({}));
+}
+
+CAF_TEST(other leftovers get no more time) {
+  for (auto* script :
+       {"echo >out; sleep 1000 <out &", "sleep 1000 >out & exit 1",
+        "echo >out; while sleep 0.01; do echo; done >out.log &",
+        "(sleep 0.2; echo >out) & sleep 1000 &"}) {
+    auto end = run_with_output(script, 3'600'000);
+    CAF_CHECK(!end.left_behind().empty() && !end.has_stopped_writers());
+  }
+}
+
+CAF_TEST(writers are stopped in the end and reported) {
+  for (auto* script : {"sleep 1000 >out &", "sleep 1000 &"}) {
+    auto end = run_with_output(script, 400);
+    CAF_CHECK(end.left_behind_size() == 1 && end.has_stopped_writers());
+  }
+}
+
+CAF_TEST(MPI processes get the stop signal in place of their launcher) {
+  std::ofstream{path("rank")} << "trap 'echo result saved >&3; exit' TERM\n"
+                                 "echo message ready >&3\n"
+                                 "while :; do sleep 0.01; done\n";
+  for (auto [launcher, child, result] :
+       {std::tuple{"mpirun", "OMPI_COMM_WORLD_RANK=0 setsid sh rank", "saved"},
+        {"hydra_pmi_proxy", "PMI_RANK=1 setsid sh rank", "saved"},
+        // The daemon of a node without processes keeps the job alive, too.
+        {"prted",
+         "(echo message ready >&3; until [ -e stopped ]; do sleep 0.01; done)",
+         ""},
+        // This one is still starting.
+        {"mpiexec", "(echo message ready >&3; exec sleep 1000)", "launcher"}}) {
+    std::filesystem::remove(path("stopped"));
+    std::filesystem::create_symlink("/bin/sh", path(launcher));
+    auto x = shell(
+      ++last_id,
+      std::format("trap 'echo >stopped; exit' TERM; ./{} -c \""
+                  "trap 'echo result launcher >&3' TERM; {} & wait\" & wait",
+                  launcher, child));
+    x.set_working_folder(folder.path());
+    start(x);
+    started();
+    message();
+    stop(last_id, 60'000);
+    auto end = exited();
+    CAF_CHECK_EQUAL(end.result(), result);
+    CAF_CHECK(!end.was_killed() && std::filesystem::exists(path("stopped")));
+  }
 }
 
 CAF_TEST(a stop uses the signal of the command and shows in its end) {

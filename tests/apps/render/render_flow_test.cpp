@@ -23,6 +23,20 @@ CAF_TEST(a long chain continues at the left margin) {
     CAF_CHECK(text.find(part) != std::string::npos);
 }
 
+CAF_TEST(a run shows which work was reused or skipped) {
+  std::vector<proto::Task> jobs(2);
+  for (auto& x : jobs)
+    x.set_state(proto::SUCCEEDED);
+  jobs[0].set_reused_from("1.1.9");
+  jobs[0].set_result("42");
+  jobs[1].mutable_pieces()->set_succeeded(5);
+  jobs[1].mutable_pieces()->set_reused(3);
+  jobs[1].mutable_pieces()->set_skipped(1);
+  auto text = render_run({}, jobs, 0);
+  CAF_CHECK(text.contains("reused from 1.1.9; 42\n"));
+  CAF_CHECK(text.contains("2 ran, 3 reused, 1 skipped\n"));
+}
+
 CAF_TEST(a run that waits for other runs is not shown as running) {
   proto::Task run;
   run.set_state(proto::RUNNING);

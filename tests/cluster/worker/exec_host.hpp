@@ -4,7 +4,7 @@
 #pragma once
 
 #include "runtime/lease/attempt_end.hpp"
-#include "runtime/task/checkpoint_transfer.hpp"
+#include "runtime/worker/checkpoint_transfer.hpp"
 #include "runtime/worker/command_steps.hpp"
 #include "runtime/worker/folder_rules.hpp"
 #include "tests/cluster/worker/launcher.hpp"
@@ -208,6 +208,8 @@ private:
   }
 
   void perform(command&, command_actions::write_note&) {}
+
+  void perform(command&, command_actions::pause&) {}
 
   void perform(command& x, command_actions::set_timer& what) {
     world_.at(what.at, [this, id = x.start.launch_id] {

@@ -290,7 +290,7 @@ private:
     });
   }
 
-  void perform(worker_actions::launch_rank&) {
+  void perform(worker_actions::order_rank&) {
     require(false, 3, "an ordinary command is launched as a rank");
   }
 

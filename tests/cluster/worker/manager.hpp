@@ -4,9 +4,9 @@
 #pragma once
 
 #include "runtime/lease/reconcile.hpp"
-#include "runtime/task/checkpoint_transfer.hpp"
 #include "runtime/task/retry_policy.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/worker/checkpoint_transfer.hpp"
 #include "tests/cluster/worker/world.hpp"
 
 #include <algorithm>
@@ -96,7 +96,6 @@ public:
       tasks_.at(key.task).lose_lease();
       assign_ref(*out.add_missing(), key);
     }
-    out.set_takes_offers(true);
     for (auto& offer : hello.offers()) {
       auto id = to_attempt_key(offer.id(), offer.attempt()).task;
       if (!tasks_.at(id).can_use(offer.attempt()) || world_.fault(100))
@@ -127,7 +126,6 @@ public:
       if (x.is_waiting() && out.items_size() < free)
         assign(id, *out.add_items());
     }
-    out.set_can_adopt(true);
     if (out.items().empty())
       return std::nullopt;
     out.set_number(++assignments_);

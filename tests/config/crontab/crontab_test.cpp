@@ -8,6 +8,7 @@
 #include "config/definitions/toml_value.hpp"
 #include "config/node/command_words.hpp"
 #include "runtime/fill/placeholders.hpp"
+#include "runtime/text/user_text.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -266,8 +267,8 @@ CAF_TEST(a file may come from any editor) {
     wide += '\0';
   }
   for (auto text : {"\xEF\xBB\xBF@daily a\r\n", "\xC2\xA0 @daily\xC2\xA0 a"})
-    CAF_CHECK(import_one(text).words == list{"a"});
-  CAF_CHECK(import_one(wide).words == list{"a"});
+    CAF_CHECK(import_one(read_user_text(text, "").value()).words == list{"a"});
+  CAF_CHECK(import_one(read_user_text(wide, "").value()).words == list{"a"});
   CAF_CHECK_EQUAL(import_one("-*/5  *\t* * * a\n").cron, "*/5 * * * *");
   CAF_CHECK_EQUAL(import_one("0 */5 * * * * a\n").cron, "0 */5 * * * *");
   CAF_CHECK_EQUAL(import_one("@every 1h30m a\n").cron, "@every 1h30m");

@@ -4,6 +4,7 @@
 #include "config/definitions/definition_file.hpp"
 
 #include "runtime/flow/flow_plan.hpp"
+#include "runtime/text/user_text.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -108,7 +109,8 @@ CAF_TEST(a file may be saved by any editor) {
   std::string text = "\xEF\xBB\xBF";
   for (auto c : std::string{nightly})
     text += c == '\n' ? "\r\n" : std::string{c};
-  auto file = parse_definition_file(text, "nightly.toml");
+  auto file
+    = parse_definition_file(read_user_text(text, "").value(), "nightly.toml");
   CAF_REQUIRE(file);
   CAF_CHECK_EQUAL(file.value().change.put(0).jobs_size(), 4);
   CAF_CHECK_EQUAL(file.value().change.put(0).jobs(0).task().exec().argv_size(),

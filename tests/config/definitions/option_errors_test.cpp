@@ -83,6 +83,8 @@ const std::vector<mistake> mistakes{
   {"stop_timeout", "'2d'"},
   {"preemptible", "'maybe'"},
   {"nodes", "1001"},
+  {"mpi", "'maybe'"},
+  {"nodes", "2", "mpi = true\nimage = 'r.example/a'"},
   {"nodes", "2", "preemptible = true"},
   {"env", R"({ 'A B' = "\u0000" })"},
   {"env", "{ A = '{{unknown}}' }"},

@@ -131,8 +131,13 @@ CAF_TEST(probable mistakes get a warning with their line) {
             "'{{date}}' stays as it is; write \"$COPPICE_DATE\"");
   check_job("command = 'x'\nstdin = '{{date}}'",
             "f:6: jobs.a.stdin: placeholders are not replaced");
-  check_job("command = 'x'\ntimeout = '30d'",
-            "f:6: jobs.a.timeout: the whole run times out earlier, after 7d");
+  const std::string long_job = "command = 'x'\ntimeout = '30d'";
+  check_job(long_job, "");
+  CAF_CHECK(
+    diagnostics_of("timeout = '0s'\n" + flow_header + long_job).empty());
+  CAF_CHECK(diagnostics_of("timeout = '2d'\n" + flow_header + long_job)
+              .starts_with("f:7: jobs.a.timeout: the whole run times out "
+                           "earlier, after 2d"));
   check_job("command = 'x'\nbody = 'y'", "f:6: jobs.a.body: has no effect");
   check_job("request = 'GET /s/a'\nenv = { A = '1' }",
             "f:6: jobs.a.env: has no effect");
@@ -166,8 +171,7 @@ CAF_TEST(an input from a job implies that it waits for that job) {
             "error f:10: jobs.b.folder: cannot");
   check_job("command = 'x'\n[jobs.b]\ncommand = 'x'\ninput = 'a:o'",
             "error f:8: jobs.b.input: the job 'a' has no 'output'");
-  check_job("command = 'x'\nexclude = 'o'",
-            "f:6: jobs.a.exclude: has no effect");
+  check_job("command = 'x'\nexclude = 'o'", "");
   check_job(first + "[defaults]\nexclude = 'p'", "");
 }
 

@@ -4,6 +4,7 @@
 #include "config/definitions/toml_value.hpp"
 
 #include "config/definitions/toml_limits.hpp"
+#include "runtime/text/user_text.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -42,7 +43,8 @@ CAF_TEST(numbers and dates stay as written wherever they stand) {
                         "0.1234567890123456789012", "06:00:00.50",
                         "2026-12-25 06:00:00+00:00"}) {
     CAF_CHECK_EQUAL(first_value("a = " + x + " # b\r\n"), x);
-    CAF_CHECK_EQUAL(first_value("\uFEFF\uFEFFa=" + x), x);
+    auto marked = read_user_text("\uFEFF\uFEFFa=" + x, "f").value();
+    CAF_CHECK_EQUAL(first_value(marked), x);
     auto all = parse_toml(
       "z = 1.5\n\t\"\u00FC\" = ['\U0001F600', " + x + " ,{b=" + x + "}]", "f");
     auto& list = all.value().items.at(1).items;

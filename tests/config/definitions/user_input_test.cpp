@@ -20,3 +20,14 @@ CAF_TEST(input is read up to its limit) {
   CAF_CHECK(!read_user_input("/dev/zero", 100'000));
   CAF_CHECK(!read_user_input(folder.path(), 5));
 }
+
+CAF_TEST(input is converted or refused with its name) {
+  using namespace std::string_literals;
+  test::temp_folder folder;
+  auto file = (folder.path() / "f").string();
+  std::ofstream{file} << "\xFF\xFEx\0"s;
+  CAF_CHECK(read_user_input(file, 5).value() == "x");
+  std::ofstream{file} << "x\0"s;
+  CAF_CHECK(read_user_input(file, 5).error().message.starts_with(
+    "'" + file + "' has a NUL byte"));
+}

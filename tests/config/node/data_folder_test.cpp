@@ -87,8 +87,8 @@ CAF_TEST(a newer format is refused and not touched) {
                   " 3, this version supports 2");
   write("VERSION", "1\n");
   CAF_CHECK_EQUAL(error_of(create_data_folder(dir)),
-                  "'D' was written by a trial version of Coppice, format 1, "
-                  "which later versions cannot read: choose another folder");
+                  "'D' has the format 1, which no release of Coppice reads: "
+                  "choose another folder");
   CAF_CHECK_EQUAL(names(), (std::set<std::string>{"VERSION"}));
   for (auto text : {"", "2", "two\n", "-2\n", "2\n\n", "0\n"}) {
     write("VERSION", text);

@@ -238,7 +238,11 @@ CAF_TEST(only what changes nothing is for viewers) {
     auto is_private = x.path == "/v1/people"
                       || x.path.starts_with("/v1/folders")
                       || x.path.starts_with("/v1/checkpoints");
-    CAF_CHECK_EQUAL(x.method == "GET" && !is_private, x.least <= proto::VIEWER);
+    // That changes only the caller's own sign-in.
+    auto is_sign_in = x.path == "/v1/sign-in";
+    CAF_CHECK_EQUAL((x.method == "GET" && !is_private) || is_sign_in,
+                    x.least <= proto::VIEWER);
+    CAF_CHECK_EQUAL(x.takes_links, is_sign_in && x.method == "POST");
   }
 }
 

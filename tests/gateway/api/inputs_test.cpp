@@ -45,6 +45,18 @@ CAF_TEST(missing chunks are named and then sent) {
     CAF_CHECK(!ask(make("POST", "/v1/inputs/chunks", body)));
 }
 
+CAF_TEST(a body may have a byte order mark) {
+  std::string json = R"({"chunks":["YWJj"]})";
+  std::string wide;
+  for (auto c : json)
+    wide += {c, '\0'};
+  for (auto& body : {"\uFEFF" + json, "\xFF\xFE" + wide})
+    CAF_CHECK(ask(make("POST", "/v1/inputs/chunks", body)).has_value());
+  auto refused = refusal(make("POST", "/v1/inputs/chunks", wide));
+  CAF_CHECK(refused.status == 400
+            && contains(refused.body, "UTF-16 without a byte order mark"));
+}
+
 CAF_TEST(a tree is named only when it is durable) {
   auto x = stream_for(one_file());
   CAF_CHECK(x->next().store_files().ids(0) == chunk_id());

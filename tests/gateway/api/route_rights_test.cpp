@@ -124,6 +124,8 @@ constexpr route_row route_rows[] = {
   {"GET", "/v1/history", viewer, reach::anything},
   {"GET", "/v1/changes", viewer, reach::anything},
   {"GET", "/v1/me", viewer, reach::anything},
+  {"POST", "/v1/sign-in", viewer, reach::anything},
+  {"DELETE", "/v1/sign-in", viewer, reach::anything},
   {"GET", "/v1/openapi.json", viewer, reach::anything},
   {"GET", "/healthz", viewer, reach::anything},
   {"GET", "/readyz", viewer, reach::anything},

@@ -176,6 +176,15 @@ CAF_TEST(reading a task and starting a flow can wait for the end) {
   CAF_CHECK(!ask(make("GET", "/v1/tasks/1.1.7?wait=1s&stale=true")));
 }
 
+CAF_TEST(a flow in the body of a start has the name in the path) {
+  auto x = make("POST", "/v1/flows/a/b/runs",
+                R"({"fresh": true, "flow": {"name": "c/d"}})");
+  auto start = stream_for(x)->next().start_flow();
+  CAF_CHECK(start.fresh());
+  CAF_CHECK_EQUAL(start.flow().name(), "a/b");
+  CAF_CHECK_EQUAL(start.name(), "");
+}
+
 CAF_TEST(kinds of events are read as they are printed) {
   auto x = ask(make("GET", "/v1/events?kind=DOWN&kind=left"));
   CAF_REQUIRE(x);
@@ -258,6 +267,10 @@ CAF_TEST(a retry with the latest flow is a request of its own) {
   auto& latest = x.value().retry_latest();
   CAF_CHECK(latest.id() == "1.1.5" && latest.how() == proto::ONLY_THESE);
   CAF_CHECK(latest.jobs_size() == 1);
+  x = ask(make("POST", "/v1/tasks/1.1.5/retry?reuse=a&reuse=b&latest=true"));
+  CAF_CHECK(x && x.value().retry_latest().reuse_size() == 2
+            && x.value().retry_latest().jobs().empty());
+  CAF_CHECK(!ask(make("POST", "/v1/tasks/1.1.5/retry?reuse=a")));
   x = ask(make("POST", "/v1/tasks/1.1.5/retry?latest=false"));
   CAF_REQUIRE(x);
   CAF_CHECK(x.value().has_retry() && x.value().retry().jobs().empty());
@@ -285,7 +298,7 @@ CAF_TEST(one node or product is found or not ) {
   CAF_CHECK_EQUAL(gone.status, 404u);
 }
 
-CAF_TEST(a service is shown without its environment) {
+CAF_TEST(a service is shown without the values of its variables) {
   proto::Reply reply;
   auto& row = *reply.mutable_services()->add_services();
   row.mutable_spec()->set_name("web");
@@ -294,6 +307,7 @@ CAF_TEST(a service is shown without its environment) {
     auto x = answer(make("GET", path), reply);
     CAF_CHECK_EQUAL(x.status, 200u);
     CAF_CHECK(x.body.find("web") != std::string::npos);
+    CAF_CHECK(x.body.find("PASSWORD") != std::string::npos);
     CAF_CHECK(x.body.find("secret") == std::string::npos);
   }
   auto gone = answer(make("GET", "/v1/services/other"), reply);

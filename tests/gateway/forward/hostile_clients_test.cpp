@@ -13,14 +13,13 @@
 #include <fstream>
 #include <random>
 
+#ifdef COPPICE_SANITIZE_ADDRESS
+#  include <sanitizer/allocator_interface.h>
+#endif
+
 using namespace coppice;
 using namespace coppice::test;
 using namespace std::chrono_literals;
-
-#ifdef COPPICE_SANITIZE_ADDRESS
-/// From the sanitizer's interface, for which GCC 12 has no header.
-extern "C" size_t __sanitizer_get_current_allocated_bytes();
-#endif
 
 namespace {
 

@@ -58,7 +58,7 @@ CAF_TEST(whatever is encoded comes back) {
       std::snprintf(buffer, sizeof(buffer), "%%%02x", c);
       encoded += buffer;
     }
-    auto x = http::percent_decode(encoded, round % 2 == 0);
+    auto x = http::decode_component(encoded, round % 2 == 0);
     CAF_REQUIRE(x);
     CAF_CHECK_EQUAL(x.value(), text);
   }

@@ -122,15 +122,12 @@ CAF_TEST(the kinds of a product are added up) {
   check(R"(tasks_oldest_waiting_seconds{product="etl"})", "1.5");
   check(R"(tasks_waiting{product="calm"})", "0");
   const auto* failed = R"(tasks_ended_total{product="etl",outcome="failed"})";
-  // Without totals the counter is omitted: it would decrease after a day.
-  check(failed, "");
-  numbers.counts->set_has_totals(true);
   check(failed, "40");
   max_subjects = 1;
   check(failed, "40");
   check(R"(tasks_waiting{product="calm"})", "");
   check(R"(cluster_left_out{subject="products"})", "1");
-  numbers.counts->clear_products(); // Older managers do not send this list.
+  numbers.counts->clear_products();
   check(R"(tasks_running{product="etl"})", "3");
   check(R"(tasks_oldest_waiting_seconds{product="etl"})", "");
 }

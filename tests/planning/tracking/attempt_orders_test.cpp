@@ -53,12 +53,6 @@ CAF_TEST(a limit that came too late is not repeated) {
   CAF_CHECK(due_after(1s).limits_size() == 0);
 }
 
-CAF_TEST(nobody waits for an older worker to confirm a limit) {
-  orders.add_limit(limit(1));
-  orders.drop_limits(book, n1);
-  CAF_CHECK(orders.delivery_of(book, {key}).unconfirmed_nodes.empty());
-}
-
 CAF_TEST(a restart is repeated from the start of the command to its end) {
   orders.add_restart(key);
   CAF_CHECK(due_after(0s).refs_size() == 0);
@@ -69,15 +63,6 @@ CAF_TEST(a restart is repeated from the start of the command to its end) {
   CAF_CHECK(due_after(1s).refs_size() == 1);
   book.erase(key);
   CAF_CHECK(due_after(5s).refs_size() == 0 && !orders.is_restarting(key));
-}
-
-CAF_TEST(the leader warns only for an older worker) {
-  book.change_limits(key, {.attempt = 1s, .warn_signal = "USR1"}, {}, now);
-  for (auto is_delegated : {false, true}) {
-    book.running(key, {}, now, is_delegated);
-    orders.add_warning(key);
-    CAF_CHECK(orders.take_warnings(book).empty() == is_delegated);
-  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -26,7 +26,7 @@ struct fixture : test::tracking_fixture {
     proto::Hello out;
     out.set_node("n1");
     out.set_incarnation(incarnation);
-    out.add_abilities(std::string{attempt_timeout_label});
+    out.add_abilities(std::string{needs_node_label});
     assign_ref(*out.add_holds(), key);
     auto& offer = *out.add_offers();
     *offer.mutable_id() = id;
@@ -82,6 +82,12 @@ CAF_TEST(the welcome has the current limits and the missing attempts) {
   change(id, R"({"timeouts": {"attempt": "9s"}})");
   auto out = welcome();
   CAF_CHECK(out.missing_size() == 1 && out.limits().at(0).limit_ms() == 9'000);
+}
+
+CAF_TEST(the welcome has the current excludes) {
+  change(id, R"({"exec": {"files": {"excludes": ["scratch"]}}})");
+  auto out = welcome();
+  CAF_CHECK_EQUAL(out.limits().at(0).files().excludes().at(0), "scratch");
 }
 
 CAF_TEST(an offer survives a change that applies at once) {

@@ -4,7 +4,6 @@
 #include "planning/triggers/definition_mirror.hpp"
 
 #include "storage/rows/definition_tables.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
 #include "tests/support/tiny_batch.hpp"
@@ -38,10 +37,7 @@ std::map<std::string, std::string> definitions_in(machine& x) {
 class pair_of_tables {
 public:
   explicit pair_of_tables(uint32_t seed) : random_(seed) {
-    for (auto* x : {&cluster_, &node_})
-      unwrap(x->store().apply(
-        [](table_view& view) { put_format(view, tables_format); },
-        {{1, 1}, {}}));
+    // nop
   }
 
   void change() {

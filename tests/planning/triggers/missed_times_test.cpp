@@ -27,7 +27,7 @@ constexpr int64_t hour = 3'600;
 struct cluster_and_node {
   cluster_and_node() {
     pass(24 * hour - cluster.now % (24 * hour));
-    node.leader.stand_at({.node = "w"});
+    node.leader.stand_at({"w", {}, {}, {}});
   }
 
   void pass(int64_t seconds) {

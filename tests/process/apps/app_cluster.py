@@ -8,7 +8,7 @@ import re
 import subprocess
 import urllib.request
 
-from clocked_cluster import Node, eventually, free_ports
+from harness.clocked_cluster import Node, eventually, free_ports
 
 # The timeout of each command and each wait, in seconds.
 PATIENCE = 300

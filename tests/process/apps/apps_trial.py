@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Runs Django, Tomcat and Express with socket.io under load, through regenerations, deploys, a leak and an upload.
 
-BINARY is the program coppice, and MODULES the folder that scripts/install-app-servers fills. Each part gets a cluster
+BINARY is the program coppice, and MODULES the folder that scripts/install/app-servers fills. Each part gets a cluster
 of its own. Exits with 77 if the library faketime is missing.
 """
 
@@ -14,11 +14,11 @@ import subprocess
 import sys
 import time
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent / "trials"))
+sys.path.append(str(pathlib.Path(__file__).resolve().parent.parent))
 
 from app_cluster import AppCluster  # noqa: E402
 from changes import try_chat, try_django, try_tomcat  # noqa: E402
-from clocked_cluster import try_out  # noqa: E402
+from harness.clocked_cluster import try_out  # noqa: E402
 from leak import try_leak  # noqa: E402
 from upload import try_upload  # noqa: E402
 

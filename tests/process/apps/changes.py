@@ -4,7 +4,7 @@
 
 import servers
 from app_cluster import require
-from clocked_cluster import eventually
+from harness.clocked_cluster import eventually
 from load import VISITORS, Load, Talkers, Visitor, django_user, parse_signature
 
 # A client of socket.io that gets this many replies on one connection has a working session.

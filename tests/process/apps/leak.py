@@ -4,7 +4,7 @@
 
 import servers
 from app_cluster import require
-from clocked_cluster import eventually
+from harness.clocked_cluster import eventually
 from load import Load, Visitor
 
 LEAK_BYTES = 32 * 1024

@@ -59,6 +59,24 @@ class Clean:
         assert done.returncode == 0, f"{script}: {done.stdout[-4000:]}"
         return done.stdout
 
+    def add_build_tools(self):
+        """Installs GCC, CMake and Node.js from conda-forge, for building with Debian's libraries."""
+        if (self.folder / "opt/gcc").exists():
+            return
+        self.install("libc6-dev", "binutils")
+        # Apart, so that the compiler does not find the libraries that the others bring.
+        for prefix, *packages in ("opt/gcc", "gxx=16"), ("opt/tools", "cmake=4.4", "nodejs=26"):
+            subprocess.run(["micromamba", "create", "-qy", "-p", self.folder / prefix, "--always-copy",
+                            "--relocate-prefix", f"/{prefix}", "-c", "conda-forge", *packages],
+                           check=True, stdout=subprocess.DEVNULL)
+        self.run("""cd /usr/local/bin
+for name in cmake ctest node npm; do ln -s /opt/tools/bin/$name; done
+for name in cc gcc c++ g++; do
+  printf '#!/bin/sh\\nexec /opt/gcc/bin/%s --sysroot=/ "$@"\\n' $name >$name
+  chmod +x $name
+done""")
+        self.environment["PATH"] = "/usr/local/bin:" + ENVIRONMENT["PATH"]
+
     def install(self, *packages):
         """Installs packages, each given as a name or as the path of a .deb file."""
         for x in packages:

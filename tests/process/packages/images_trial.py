@@ -20,10 +20,10 @@ def main():
     with tempfile.TemporaryDirectory(prefix="coppice-images-") as name:
         clean = Clean(pathlib.Path(name) / "root", "bookworm")
         clean.install(next(pathlib.Path(sys.argv[1]).glob("coppice_*.deb")), "docker-registry", "apache2-utils",
-                      "busybox-static", "kmod", "libcurl4", "procps", "ca-certificates", "openssl")
+                      "busybox-static", "libcurl4", "procps", "ca-certificates", "openssl")
         subprocess.run(["micromamba", "create", "-yq", "-p", clean.folder / "opt/apptainer", "--relocate-prefix",
                         "/opt/apptainer", "-c", "conda-forge", "apptainer"], check=True)
-        Machine(clean, "images_guest.py", has_modules=True).boot("images work as they should")
+        Machine(clean, "images_guest.py").boot("images work as they should")
 
 
 if __name__ == "__main__":

@@ -16,8 +16,8 @@ from virtual_machine import Machine
 
 def try_init(folder, packages):
     clean = Clean(folder / "init", "bookworm")
-    clean.install(next(packages.glob("coppice_*.deb")), "iproute2", "kmod")
-    Machine(clean, "init_guest.py", has_modules=True).boot("init and join work with systemd.")
+    clean.install(next(packages.glob("coppice_*.deb")), "iproute2")
+    Machine(clean, "init_guest.py").boot("init and join work with systemd.")
 
 
 if __name__ == "__main__":

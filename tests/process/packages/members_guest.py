@@ -26,7 +26,7 @@ def main():
     assert pathlib.Path("/members_guest.py").exists(), __doc__
     await_node()
     earlier = shell("coppice run --wait -- echo earlier")
-    shell("systemctl stop coppice; coppice tls create; adduser --system coppice-task")
+    shell("systemctl stop coppice; coppice tls create")
     with CONFIG.open("a", encoding="utf-8") as conf:
         conf.write("\n[worker]\nslots = 2\nuser = coppice-task\nrun_as_owner = yes\n")
     shell("systemctl daemon-reload && systemctl restart coppice")
@@ -41,6 +41,7 @@ def main():
     assert run_as("bo", "id -u; cat /home/ann/file 2>&1 || true").split("\n") == [
         "1900000001", "cat: /home/ann/file: Permission denied"]
     assert run_as("bo", "coppice run -q --follow --ram=64M -- id -u") == "1900000001"
+    assert run_as("bo", "test -e /proc/self && ! test -e /proc/1 && echo hidden") == "hidden"
     print("members run under their own uids")
 
 

@@ -54,6 +54,7 @@ def check_upgrade():
     sh("systemctl reload coppice")
     assert os.readlink(f"/proc/{keeper}/exe") == "/usr/bin/coppice" and run("coppice", "logs", "1.1.1") == "before"
     assert output_of("id", "-un") == "coppice"
+    sh("sudo -u coppice-task test -w /var/lib/coppice-task")
 
 
 def check_reboot():
@@ -86,7 +87,7 @@ def check_freedom():
 def check_docs():
     """The pages that the program names are installed, and the licences."""
     sh(r"""cd /usr/share/doc/coppice; ls $(grep -aoh 'docs/[a-z/-]*\.md' /usr/bin/coppice) config/single.conf
-           cd licences; ls raft jemalloc preact common-licenses/LGPL-3""")
+           ls CHANGELOG.md; cd licences; ls raft jemalloc preact common-licenses/LGPL-3""")
 
 
 def check_reinstall():
@@ -125,16 +126,20 @@ def check_typo():
 
 
 def check_policy():
-    """policy-rc.d can forbid the start. The configuration that the package writes works."""
+    """policy-rc.d can forbid the start. The configuration that the package writes admits only root and coppice."""
     sh(r"cd /usr/sbin; printf '#!/bin/sh\nexit 101\n' >policy-rc.d; chmod +x policy-rc.d; dpkg -i /new.deb")
     assert state() == ("enabled", "inactive")
     sh("rm /usr/sbin/policy-rc.d; systemctl start coppice")
     assert output_of("id", "-un") == "coppice"
+    sh("cd /; sudo -u coppice coppice run --wait -- true")
+    fetch = "python3 -c \"import urllib.request as x; x.urlopen('http://127.0.0.1:7480/v1/tasks')\""
+    assert "coppice " in sh("cd /; ! sudo -u nobody coppice run -- true") and sh(fetch) == ""
+    assert "HTTP Error 401" in sh(f"cd /; ! sudo -u nobody {fetch}")
 
 
 def check_tarball():
     """The tarball installs as docs/operating/install.md says, and reloads."""
-    sh("dpkg --purge coppice; rm -r /var/lib/coppice; userdel coppice; sh -e /tarball.sh")
+    sh("dpkg --purge coppice; rm -r /var/lib/coppice; userdel coppice; userdel coppice-task; sh -e /tarball.sh")
     assert "/opt/coppice/lib/libcaf" in sh(f"cat /proc/{unit_info('MainPID')}/maps") and state() == (
         "enabled", "active")
     assert output_of("sh", "-c", "coppice progress 5 && id -un") == "coppice"

@@ -41,7 +41,8 @@ def try_bench(folder, packages):
 
 
 def build_with_sdk(clean, packages):
-    clean.install("g++", "cmake", "make", *packages.glob("coppice-dev_*.deb"))
+    clean.add_build_tools()
+    clean.install("make", *packages.glob("coppice-dev_*.deb"))
     shutil.copytree(ROOT / "examples/own-node", clean.folder / "own-node")
     clean.run("cmake -S /own-node/installed -B /build; cmake --build /build")
     clean.run(SMOKE_TEST.format("/build/own-node"))
@@ -50,16 +51,16 @@ def build_with_sdk(clean, packages):
 
 def try_oldest_libraries(clean, packages):
     old, glibc = clean.folder / "old", "/old/x86_64-conda-linux-gnu/sysroot/lib64"
-    for words in (["micromamba", "create", "-qy", "-p", old, "-c", "conda-forge", "--no-deps", "sysroot_linux-64=2.34",
-                   "libstdcxx-ng=11", "libgcc-ng=11"],
+    for words in (["micromamba", "create", "-qy", "-p", old, "-c", "conda-forge", "--no-deps", "sysroot_linux-64=2.34"],
                   ["tar", "-xf", next(packages.glob("*.tar.gz")), "-C", old],
                   ["patchelf", "--set-interpreter", f"{glibc}/ld-linux-x86-64.so.2", "--force-rpath", "--set-rpath",
-                   f"/old/coppice/lib:/old/lib:{glibc}:/usr/lib/x86_64-linux-gnu", old / "coppice/bin/coppice"]):
+                   f"/old/coppice/lib/coppice:{glibc}:/usr/lib/x86_64-linux-gnu",
+                   old / "coppice/bin/coppice"]):
         subprocess.run(words, check=True, stdout=subprocess.DEVNULL)
     loaded = clean.run("LD_TRACE_LOADED_OBJECTS=1 /old/coppice/bin/coppice")
-    assert f"{glibc}/libc.so" in loaded and "/old/lib/libstdc++" in loaded, loaded
+    assert f"{glibc}/libc.so" in loaded and "/old/coppice/lib/coppice/libstdc++" in loaded, loaded
     clean.run(SMOKE_TEST.format("/old/coppice/bin/coppice"))
-    print("The tarball runs a task with glibc 2.34 and the libstdc++ of GCC 11.")
+    print("The tarball runs a task with glibc 2.34.")
 
 
 def prepare_guest(clean, packages, older):
@@ -67,7 +68,7 @@ def prepare_guest(clean, packages, older):
     for name, folder in ("new.deb", packages), ("old.deb", older):
         package = next(folder.glob("coppice_*.deb"))
         clean.install(package, "iproute2", "needrestart")
-        clean.run("dpkg --purge coppice; userdel coppice; rm -r /var/lib/coppice")
+        clean.run("dpkg --purge coppice; userdel coppice; userdel coppice-task || true; rm -r /var/lib/coppice")
         shutil.copy(package, clean.folder / name)
     shutil.copy(next(packages.glob("*.tar.gz")), clean.folder)
     steps = re.search(r"```sh\n(tar .*?)```", (ROOT / "docs/operating/install.md").read_text(), re.DOTALL)[1]
@@ -90,6 +91,7 @@ def try_debian_13(folder, packages):
     subprocess.run(["tar", "-xf", tarball, "-C", clean.folder / "opt"], check=True)
     clean.run(SMOKE_TEST.format("/opt/coppice/bin/coppice"))
     print(f"\nDebian {clean.run('cat /etc/debian_version').strip()}\n{tarball.name} runs a task.")
+    clean.add_build_tools()
     subprocess.run(["git", "clone", "-q", ROOT, clean.folder / "coppice"], check=True)
     clean.share(ROOT / "build/ccache-debian-13", "root/.cache/ccache")
     for script in "demo", "demo-regeneration", "package":

@@ -61,7 +61,8 @@ def check_growth():
 
 def check_files():
     """Pages of files are no reason to die, and no part of the peak."""
-    copy = run_to_end("--ram=32M", "--attempts=1", "--", "sh", "-c", "head -c 100M /dev/zero >f; cat f >/dev/null")
+    copy = run_to_end("--ram=32M", "--attempts=1", "--", "sh", "-c",
+                      "head -c 100M /dev/zero >f; cat f >/dev/null; rm f")
     assert copy["state"] == "SUCCEEDED" and int(copy["attempts"][0]["peakMemoryBytes"]) < 16 << 20, copy
 
 

@@ -7,7 +7,7 @@ import shutil
 import subprocess
 
 # The Debian packages that the guest needs.
-SYSTEM = ["systemd", "systemd-sysv", "dbus", "udev", "sudo", "python3-minimal", "libpython3-stdlib"]
+SYSTEM = ["systemd", "systemd-sysv", "dbus", "udev", "kmod", "sudo", "python3-minimal", "libpython3-stdlib"]
 # The systemd unit that runs the trial's script in the guest.
 UNIT = """[Unit]
 After=coppice.service
@@ -20,14 +20,14 @@ StandardOutput=file:/dev/ttyS1
 
 
 class Machine:
-    def __init__(self, clean, script, has_modules=False):
+    def __init__(self, clean, script):
         self.folder = clean.folder.parent
         clean.install(*SYSTEM)
         # The kernel package is only unpacked, because the guest needs no initrd.
         image = clean.run("apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: //p'").strip()
         clean.run(f"cd /tmp; apt-get download -qq {image}; dpkg -x {image}_*.deb kernel")
-        if has_modules:
-            clean.run("mv /tmp/kernel/lib/modules /lib; depmod $(ls /lib/modules)")
+        # A node needs the modules inet_diag and tcp_diag to learn who has connected.
+        clean.run("cp -a /tmp/kernel/lib/modules /lib/; depmod $(ls /lib/modules)")
         self.kernel = shutil.copy(next(clean.folder.glob("tmp/kernel/boot/vmlinuz-*")), self.folder)
         for file in pathlib.Path(__file__).parent.glob("*_guest.py"):
             shutil.copy(file, clean.folder)

@@ -394,6 +394,7 @@ std::unique_ptr<client> connect(const real_node& node,
                                 std::vector<host_port> others) {
   client_options options;
   options.address = node.listens_at();
+  options.is_named = true;
   options.others = std::move(others);
   options.patience = patience;
   options.persistence = patience;

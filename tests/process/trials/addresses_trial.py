@@ -9,8 +9,8 @@ import pathlib
 import sys
 import tempfile
 
-from clocked_cluster import SKIPPED, eventually
-from secure_cluster import HOST, SecureCluster, enter_namespace
+from harness.clocked_cluster import SKIPPED, eventually
+from harness.secure_cluster import HOST, SecureCluster, enter_namespace
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[3] / "sdk/python"))
 import coppice  # noqa: E402

@@ -21,9 +21,9 @@ import signal
 import sys
 import time
 
-import clocked_cluster
-from clocked_cluster import eventually
-from seeds import first_seed
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
+from harness.seeds import first_seed
 
 # Prints numbered lines until the file `go` exists, and records its start and end in the file `ledger`.
 WRITER = """echo "start $COPPICE_TASK_ID" >>ledger; i=0

@@ -8,9 +8,9 @@
 // the tasks' own journal of starts and ends.
 
 #include "runtime/text/duration.hpp"
+#include "tests/process/harness/judgement.hpp"
+#include "tests/process/harness/world.hpp"
 #include "tests/process/support/real_cluster.hpp"
-#include "tests/process/trials/judgement.hpp"
-#include "tests/process/trials/world.hpp"
 
 #include <signal.h>
 

@@ -15,8 +15,8 @@ import sys
 import tempfile
 import time
 
-from clocked_cluster import PATIENCE, SKIPPED, eventually
-from secure_cluster import SecureCluster, enter_namespace
+from harness.clocked_cluster import PATIENCE, SKIPPED, eventually
+from harness.secure_cluster import SecureCluster, enter_namespace
 
 QUICK = "--duration=50ms", f"--patience={PATIENCE}s"
 FIGURES = {"batches": "tasksPerSecond", "commands": "tasksPerSecond", "latency": "startP99Ms",

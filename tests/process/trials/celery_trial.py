@@ -8,9 +8,9 @@ import random
 import subprocess
 import time
 
-import side_by_side
-from clocked_cluster import eventually
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.service_cluster import ServiceCluster
 
 JOBS = 500
 APP = """

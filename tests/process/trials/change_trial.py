@@ -12,9 +12,9 @@ import subprocess
 import sys
 import time
 
-import clocked_cluster
-from clocked_cluster import eventually
-from frames_job import FRAMES, RESUME, run_checks
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
+from harness.frames_job import FRAMES, RESUME, run_checks
 
 
 def await_failure(x):
@@ -113,14 +113,18 @@ def check_inputs_in_checkpoint(x):
 
 
 def check_unnamed_files(x):
-    """Files that are no outputs can be fetched after a success, and a wrong name of an output is not retried."""
+    """Undeclared files are stored or stay on the worker, and a wrong name of an output is not retried."""
     x.start(x.manager, x.worker("w"))
-    x.submit("--keep=90d", script="echo weights >model.bin")
-    x.ask("watch", x.id)
-    eventually(lambda: list(x.top.glob("w/work/*/kept/*")), "the kept folder")
-    x.ask("get", x.id, "--attempt=last", "--to=got")
-    assert (x.top / "got/model.bin").read_text() == "weights\n"
+    (x.top / "input").touch()
+    for size in 8, 100_000:  # The limit is 1 % of files.max_size.
+        x.submit("--keep=90d", "--split=1", "--input=input", script=f"head -c {size} /dev/urandom >model.bin")
+        x.ask("watch", x.id)
+        eventually(lambda: not list(x.top.glob("w/work/*/attempts/*")), "the release of the folder")
+        x.ask("get", x.id, f"--to={size}")
+        assert {y.name: y.stat().st_size for y in (x.top / f"{size}/0").iterdir()} == {"model.bin": size}
+        assert len(list(x.top.glob("w/work/*/kept/*"))) == (size > 8)
     assert round((int(x.task()["removalMs"]) / 1000 - time.time()) / 86400) == 90
+    assert "'b'; to fetch" in x.run("run", "--follow", "--", "touch", "b").stderr and not (x.top / "b").exists()
     x.submit("--output=metric.json", script="echo 1 >>$TOP/ledger; echo 1 >metrics.json")
     assert "'metrics.json'" in await_failure(x) and x.steps() == 1
 

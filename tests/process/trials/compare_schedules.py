@@ -17,7 +17,7 @@ import zoneinfo
 
 import croniter
 
-from seeds import first_seed
+from harness.seeds import first_seed
 
 # Lord Howe changes clocks by half an hour. Santiago, Havana and Beirut do so at midnight, and Casablanca by the moon.
 ZONES = ["Europe/Berlin", "America/New_York", "America/Havana", "America/Santiago", "Asia/Beirut",

@@ -14,9 +14,9 @@ import subprocess
 import sys
 import time
 
-import secure_cluster
-from clocked_cluster import eventually, try_out
-from service_cluster import ServiceCluster
+from harness import secure_cluster
+from harness.clocked_cluster import eventually, try_out
+from harness.service_cluster import ServiceCluster
 
 SWEEP = """#!/usr/bin/env python
 import os, sklearn.datasets, sklearn.model_selection, sklearn.svm

@@ -15,9 +15,9 @@ import threading
 import time
 import urllib.error
 
-import side_by_side
-from clocked_cluster import eventually
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.service_cluster import ServiceCluster
 
 APP = """
 import http.server, os, time
@@ -74,6 +74,28 @@ def adoption(*place):
         assert not (x.folder / "stolen").exists()
         x.ask("service", "remove", "db")
         eventually((x.folder / "stolen").exists, "the GPU is free")
+
+
+def data(*place):
+    """Checks that a service starts only with its data, which it writes when it stops."""
+    with ServiceCluster(*place, "vw") as x:
+        (x.folder / "db.sh").write_text("trap 'touch $COPPICE_DATA/dump; exit' TERM; echo began; sleep 999 & wait")
+        x.apply("db", "command = sh db.sh", "input = db.sh", "port = none")
+        first = x.ready("db")
+        node, other = first["node"], "vw".replace(first["node"], "")
+        eventually(lambda: "began" in x.ask("service", "logs", "db"), "it has its trap")
+        x.ask("drain", node)
+        x.says(f"it stays on the drained node {node}, which has its data")
+        assert "'coppice service move --afresh db/0'" in x.ask("drain", "--wait", node)
+        x.refuses(f"has data on node {node}", "service", "move", "db")
+        x.nodes[node].kill()
+        shutil.rmtree(x.folder / node / "service-files")
+        (x.folder / node / "service-files/db.data").mkdir(0o755, parents=True)  # Like a disk that is not mounted.
+        x.nodes[node].start()
+        x.says("its data is not in")
+        assert not (x.folder / other / "service-files").exists()
+        x.ask("service", "move", "--afresh", "db")
+        assert x.ready("db")["node"] == other
 
 
 def stops(*place):
@@ -198,4 +220,4 @@ def sites(binary, folder, port):
         assert plain.getresponse().getheader("Location") == f"https://b.test:{port + 80}/a?b"
 
 
-side_by_side.main([adoption, stops, health, revisions, failures, streams, sites])
+side_by_side.main([adoption, data, stops, health, revisions, failures, streams, sites])

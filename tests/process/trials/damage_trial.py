@@ -18,9 +18,9 @@ import shutil
 import sys
 import time
 
-import stored_cluster
-from clocked_cluster import eventually
-from seeds import first_seed
+from harness import stored_cluster
+from harness.clocked_cluster import eventually
+from harness.seeds import first_seed
 
 BLOCK = 4096
 FAULTS = ["flipped", "flipped", "zeroed", "halved", "emptied", "missing"]

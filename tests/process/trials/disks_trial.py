@@ -14,9 +14,9 @@ import signal
 import subprocess
 import sys
 
-import s3_servers
-from clocked_cluster import eventually, free_ports, poll
-from stored_cluster import BLOB, SMALL, cluster, has_small_chunk
+from harness import s3_servers
+from harness.clocked_cluster import eventually, free_ports, poll
+from harness.stored_cluster import BLOB, SMALL, cluster, has_small_chunk
 
 BINARY = sys.argv[1]
 # For the parts that need a leader to keep its role on a busy machine.

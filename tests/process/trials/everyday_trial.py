@@ -15,8 +15,8 @@ import signal
 import subprocess
 import sys
 
-from clocked_cluster import PATIENCE, eventually, try_out
-from switched_cluster import enter_own_network, ip
+from harness.clocked_cluster import PATIENCE, eventually, try_out
+from harness.switched_cluster import enter_own_network, ip
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 # Options for a machine on which any process may stall.
@@ -32,10 +32,24 @@ output = "out"
 input = "fit:out"
 script = 'cat fit/*/out >"$HOME/sum"'
 """
+LONG_FLOW = """flow = "lab/long"
+[jobs.copy]
+table = "long.csv"
+input = "{{item.file}}"
+command = "cp {{item.file}} out"
+output = "out"
+"""
 LAPTOP = """
 import coppice, pathlib
 client = coppice.Client()
 assert client.table("sheet.csv", "path")[0] == {"sample_id": "007", "path": "a;b"}
+pathlib.Path("notes.csv").write_text("a,b\\n#1,2\\n3,4\\n")
+assert [len(client.table("notes.csv", table_comments=x)) for x in (True, False)] == [1, 2]
+try:
+    client.map(["true"], table="sheet.csv", input="{{item.path}}")
+    raise AssertionError("Python has sent the files of rows")
+except ValueError as why:
+    assert "coppice run --table" in str(why)
 job = client.map(["coppice", "result", "{{item.Path}}"], table="sheet.csv", name="cells")
 assert job.result() == ["a;b", "c d"]
 client.task("cells/1").retry(fresh=True)
@@ -49,7 +63,8 @@ lines = task.follow()
 assert next(lines) == "try 1\\n" and task.explain()["task"]["id"] == task.id
 pathlib.Path("go").touch()
 assert list(lines) == ["try 2\\n"]
-assert [x.read_text() for x in task.get(checkpoint=True, to="saved")] == ["saved\\n"]
+assert [x.name for x in task.get(checkpoint=True, to="saved")] == ["checkpoint", "big"]
+assert pathlib.Path("saved/checkpoint").read_text() == "saved\\n"
 assert task.get("d", attempt="last", to="left")[0].read_text().split() == [str(i + 1) for i in range(400000)]
 
 task = client.run(["sh", "-c", "mkdir -p r; echo step >r/now; exit 1"], resume="r", attempts=1)
@@ -180,6 +195,12 @@ def check_tables(x):
     x.refuses("--fresh runs it again", "coppice retry rows/1")
     x.ask("coppice retry --fresh rows/1; coppice watch rows")
     assert [json.loads(y)["attempt"] for y in x.ask("coppice task --json rows/0 rows/1").splitlines()] == [1, 2]
+
+    (x.home / "long.csv").write_text("id,file,note\n" + "".join(f"{i},ab,{'x' * 15000}\n" for i in range(20)))
+    (x.home / "long.toml").write_text(LONG_FLOW)
+    assert "is unchanged" in x.ask("coppice apply long.toml >/dev/null; touch -d yesterday ab; coppice apply long.toml")
+    x.ask("coppice flow start lab/long --wait; coppice get lab/long --to long")
+    assert (x.home / "long/copy/19/out").read_text() == "a,b\n1,2\n"
 
     applied = json.loads(x.ask("echo old >source; coppice apply --json flow.toml"))
     assert applied == {"name": "lab/sheet", "kind": "flow", "change": "new"}

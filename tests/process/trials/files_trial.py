@@ -23,10 +23,10 @@ import tempfile
 import time
 import urllib.request
 
-import s3_servers
-from clocked_cluster import PATIENCE, SKIPPED, Node, eventually, free_ports
-from patience import with_patience
-from seeds import first_seed
+from harness import s3_servers
+from harness.clocked_cluster import PATIENCE, SKIPPED, Node, eventually, free_ports
+from harness.patience import with_patience
+from harness.seeds import first_seed
 
 EXAMPLE = pathlib.Path(__file__).resolve().parents[3] / "examples/files"
 UNSHARE = ["unshare", "--mount", *([] if os.geteuid() == 0 else ["--map-root-user"])]
@@ -169,6 +169,33 @@ def check_local_edit(trial):
         assert text in printed.stdout + printed.stderr, printed
 
 
+def check_kept_edits(trial):
+    """A fetch keeps what has changed since the submit, once, and replaces the rest."""
+    def texts():
+        return {x.name: os.readlink(x) if x.is_symlink() else x.read_text() for x in folder.iterdir()}
+
+    folder = trial.home / "doc"
+    folder.mkdir()
+    for name in "edited", "stale":
+        (folder / name).write_text("old")
+    written_at = time.time()
+    eventually(lambda: time.time() > written_at + 0.5, "a gap before the submit")
+    task = trial.shell("cd doc; printf new | tee stale made linked", "--wait", "--input=doc", "--output=doc")
+    (folder / "edited").write_text("own")
+    os.utime(folder / "edited", (1e9, 1e9))
+    (folder / "made").write_text("own")
+    (folder / "linked").symlink_to("edited")
+    wanted = {"edited": "old", "edited.local": "own", "stale": "new", "made": "new", "made.local": "own",
+              "linked": "new", "linked.local": "edited"}
+    assert "your version is now 'doc/edited.local'" in trial.run("get", "-q", task).stderr
+    assert texts() == wanted, texts()
+    assert trial.run("get", "-q", task).stderr == "" and texts() == wanted, texts()
+    for text in "own", "second":
+        (folder / "made").write_text(text)
+        trial.ask("get", task)
+    assert texts() == wanted | {"made.local2": "second"}, texts()
+
+
 def check_mistakes(trial):
     """Each mistake gets one line."""
     with open(trial.home / "huge", "wb") as file:
@@ -204,7 +231,7 @@ def check_long_list(trial):
 def check_checkpoint(trial):
     """A large folder is a checkpoint for the attempt on another worker."""
     script = f"""
-        if [ -n "$COPPICE_CHECKPOINT" ]; then cd "$COPPICE_CHECKPOINT"; exec sha256sum -c sum; fi
+        if [ -n "$COPPICE_CHECKPOINT" ]; then rm -r state && cd "$COPPICE_CHECKPOINT"; exec sha256sum -c sum; fi
         mkdir state; cd state; head -c 20M /dev/urandom >model; sha256sum model >sum
         {trial.binary} checkpoint .; rm model; sleep 600"""
     task = trial.shell(script, "--backoff=10ms")
@@ -268,6 +295,15 @@ def check_restore(trial):
     assert single.stop() == 0
     single.conf.write_text(single.conf.read_text() + "history.keep = 1s\ndedupe.window = 1s\n")
     single.start()
+    bare = trial.ask("run", "--wait", "--", "true")
+    eventually(lambda: trial.run("task", bare).returncode != 0, "the end of the history", pause=0.2)
+    shutil.rmtree(trial.home / trial.last_run)
+    check_total(trial, trial.last_run, 8)
+    kept = len(trial.rows("tasks", "--product=demo"))
+    trial.ask("product", "set", "demo", "--max-files", "1KiB")
+    trial.ask("product", "set", "default", "--history", "1s")
+    eventually(lambda: len(trial.rows("tasks", "--product=demo")) < kept, "the removal for the cap", pause=0.2)
+    trial.ask("product", "set", "demo", "--history", "1s")
     eventually(lambda: trial.run("files").stdout == "0 B on the managers, 0 B in buckets\n", "an empty store",
                pause=0.2)
     if trial.s3:
@@ -289,8 +325,8 @@ def main():
             for node in trial.nodes:
                 node.start()
             eventually(lambda: trial.run("run", "--wait", "--", "true").returncode == 0, "the cluster")
-            for check in (check_one_command, check_local_edit, check_mistakes, check_long_list, check_checkpoint,
-                          check_store_away, check_kills, check_restore):
+            for check in (check_one_command, check_local_edit, check_kept_edits, check_mistakes, check_long_list,
+                          check_checkpoint, check_store_away, check_kills, check_restore):
                 print(check.__doc__, flush=True)
                 check(trial)
         except BaseException:

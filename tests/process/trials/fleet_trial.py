@@ -10,10 +10,10 @@ import signal
 import subprocess
 import time
 
-import side_by_side
-from clocked_cluster import eventually
-from fleet_cluster import FleetCluster
-from secure_cluster import HOST
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.fleet_cluster import FleetCluster
+from harness.secure_cluster import HOST
 
 
 def await_clean_exit(node):
@@ -44,7 +44,7 @@ def files(*place):
         x.refuses("expired", "node", "--join", brief)
         for words in "tls invite client eve admin", "token create eve --role admin", "backup eve":
             done = x.run("run", "-fq", "--attempts=1", "--", x.binary, *words.split())
-            assert "cannot be done from a node of fleet" in done.stdout, done
+            assert "cannot be done from a node of fleet" in done.stderr, done
         x.ask("tls", "revoke", "spot")
         await_clean_exit(worker)
         file.write_text(word)

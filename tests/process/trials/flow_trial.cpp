@@ -6,11 +6,11 @@
 // write themselves, and their rows: each job takes effect, exists once, and
 // begins only when its predecessors have ended.
 
-#include "tests/process/trials/faults.hpp"
-#include "tests/process/trials/judgement.hpp"
-#include "tests/process/trials/parts.hpp"
-#include "tests/process/trials/trial_options.hpp"
-#include "tests/process/trials/world.hpp"
+#include "tests/process/harness/faults.hpp"
+#include "tests/process/harness/judgement.hpp"
+#include "tests/process/harness/parts.hpp"
+#include "tests/process/harness/trial_options.hpp"
+#include "tests/process/harness/world.hpp"
 
 #include <chrono>
 #include <cstdio>

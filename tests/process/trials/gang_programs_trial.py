@@ -1,32 +1,39 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Runs the examples of the guide to several nodes with real MPI and PyTorch, on hosts in network namespaces, with TLS.
+"""Runs real MPI and PyTorch jobs through a drain and a dead machine, on hosts in namespaces, with TLS.
 
-Usage: gang_programs_trial.py BINARY OPENMPI MPICH. The last two are conda environments with mpi4py: the first also has
-LAMMPS, and the second PyTorch.
+Usage: gang_programs_trial.py BINARY OPENMPI MPICH [STEP...]. OPENMPI and MPICH are conda environments with mpi4py:
+the first also has LAMMPS, and the second PyTorch.
 """
 
+import contextlib
 import json
 import os
 import pathlib
 import re
+import signal
 import statistics
 import subprocess
 import sys
 import time
 
 import lammps_trial
-from clocked_cluster import eventually, try_out
-from secure_cluster import HOST, SecureCluster
-from switched_cluster import enter_own_network, ip
+from harness.clocked_cluster import eventually, try_out
+from harness.secure_cluster import HOST, SecureCluster
+from harness.switched_cluster import enter_own_network, ip
 
 GUIDE = (pathlib.Path(__file__).resolve().parents[3] / "docs/guides/several-nodes.md").read_text()
 OPENMPI, MPICH = (os.path.abspath(x) + "/bin" for x in sys.argv[2:4])
 
-# Each chunk begins from the restart file, so that an interrupted run does the same arithmetic.
-MELT = ("label start\nclear" + lammps_trial.SCRIPT.format(frame=500, chunk=500, steps=10_000)
-        .replace("SELF loop", "SELF start").replace("new melt.restart", 'new melt.restart\nprint "epoch $(step)"'))
+MPI_SETTINGS = {"OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1",
+                "OMPI_MCA_mpi_yield_when_idle": "1"}  # All hosts share the same processors.
+
+# Each chunk begins from the restart file, so that an interrupted run does the same arithmetic. The sleep leaves
+# time for the faults.
+MELT = (lammps_trial.SCRIPT.format(frame=40, chunk=40, steps=1_600)
+        .replace("label resume", "label resume\nclear").replace("SELF loop", "SELF resume")
+        .replace("new melt.restart", 'new melt.restart\nprint "epoch $(step)"\nshell sleep 0.6'))
 
 SUM_OF_RANKS = """
 import socket
@@ -36,11 +43,50 @@ if MPI.COMM_WORLD.rank == 0:
     print(len(hosts), "ranks on", len(set(hosts)), "hosts")
 """
 
-LARGEST_DIFFERENCE = """
-import sys, torch
-a, b = (torch.load(x)[1] for x in sys.argv[1:])
-print(max((a[key] - b[key]).abs().max().item() for key in a))
+# Each process has a part of the model, and saves only that part. `latest` names the last complete checkpoint.
+SHARDED = """
+import os, pathlib, shutil, time, torch
+import torch.distributed as dist
+import torch.distributed.checkpoint as dcp
+from torch.distributed.checkpoint.state_dict import get_state_dict, set_state_dict
+from torch.distributed.fsdp import fully_shard
+
+dist.init_process_group("gloo")
+torch.manual_seed(0)
+model = torch.nn.Sequential(torch.nn.Linear(100, 32), torch.nn.Tanh(), torch.nn.Linear(32, 2))
+fully_shard(model, mesh=dist.init_device_mesh("cpu", (dist.get_world_size(),)))
+optimiser = torch.optim.SGD(model.parameters(), lr=0.01, momentum=0.9)
+
+def state():
+    return dict(zip(("model", "optimiser"), get_state_dict(model, optimiser)))
+
+latest, saved = pathlib.Path("latest"), state()
+first = int(latest.read_text()) if latest.exists() else 0
+if first:
+    dcp.load(saved, checkpoint_id=f"epoch-{first}")
+    set_state_dict(model, optimiser, model_state_dict=saved["model"], optim_state_dict=saved["optimiser"])
+for epoch in range(first + 1, 15):
+    torch.manual_seed(1000 * epoch + dist.get_rank())
+    for _ in range(20):
+        x = torch.randn(64, 100)
+        optimiser.zero_grad()
+        (model(x) - x[:, :2].sin()).square().mean().backward()
+        optimiser.step()
+    dcp.save(state(), checkpoint_id=f"epoch-{epoch}")
+    if dist.get_rank() == 0:
+        pathlib.Path("next").write_text(str(epoch))
+        os.replace("next", latest)
+    dist.barrier()
+    shutil.rmtree(f"epoch-{epoch - 2}", ignore_errors=True)
+    print("epoch", epoch, flush=True)
+    time.sleep(2)  # Stands for more work. A periodic copy waits until the writing has ended.
+weights = [x.full_tensor().tolist() for x in model.parameters()]
+if dist.get_rank() == 0:
+    pathlib.Path("weights").write_text(repr(weights))
+dist.destroy_process_group()
 """
+
+ADDRESSES = {f"host{number}": f"10.7.0.{10 + number}" for number in range(1, 5)}
 
 
 def example(first_words):
@@ -48,26 +94,49 @@ def example(first_words):
 
 
 class Hosts(SecureCluster):
-    """Three managers, and four workers that each have a network namespace and a host name."""
+    """Three managers, and four workers that see neither each other's folders nor those below `ana`."""
 
     def __init__(self, binary, folder):
         super().__init__(binary, folder, 8000, "abc", node_roles="manager", task_term_grace="3s")
         ip("link set lo up", "link add switch type bridge", f"addr add {HOST}/24 dev switch", "link set switch up")
-        for number in range(1, 5):
-            name, address = f"host{number}", f"10.7.0.{10 + number}"
-            ip(f"netns add {name}", f"link add {name} type veth peer name eth0 netns {name}",
-               f"link set {name} master switch up")
-            subprocess.run(["ip", "-n", name, "-batch", "-"], text=True, check=True,
-                           input=f"addr add {address}/24 dev eth0\nlink set eth0 up\nlink set lo up")
-            self.add_worker(name, {"node.listen": f"{address}:8000", "worker.slots": 2}).prefix = [
-                "ip", "netns", "exec", name, "unshare", "--uts", "sh", "-c", f'hostname {name}; exec "$@"', "sh"]
+        for name in *ADDRESSES, "ana":
+            (folder / name).mkdir()
+        for number, name in enumerate(ADDRESSES, 1):
+            self.add_host(name, number)
+
+    def add_host(self, name: str, number: int) -> None:
+        """Adds a worker whose first interface and Docker's bridge lead nowhere, and whose third has its own name."""
+        lan = f"lan{number}"
+        ip(f"netns add {name}", f"link add eth0 netns {name} type veth peer name router netns {name}",
+           f"link add {name} type veth peer name {lan} netns {name}", f"link set {name} master switch up")
+        subprocess.run(["ip", "-n", name, "-batch", "-"], text=True, check=True, input="\n".join([
+            f"addr add 192.168.1.{number}/24 dev eth0",
+            "link add docker0 type bridge", "addr add 172.17.0.1/16 dev docker0",
+            "link add veth0 master docker0 type veth peer name veth1", f"addr add {ADDRESSES[name]}/24 dev {lan}",
+            *(f"link set {x} up" for x in ("lo", "eth0", "router", "docker0", "veth0", "veth1", lan))]))
+        # As on Debian, the names of two hosts resolve to loopback on these hosts. The first also advertises its name.
+        known = {"localhost": "127.0.0.1"} | ADDRESSES | ({name: "127.0.1.1"} if number <= 2 else {})
+        hosts_file = self.folder / f"{name}.hosts"
+        hosts_file.write_text("".join(f"{address} {x}\n" for x, address in known.items()))
+        hidden = ["/dev/shm", *(self.folder / x for x in [*ADDRESSES, "ana"] if x != name)]
+        boot = [f"hostname {name}", f"mount --bind {hosts_file} /etc/hosts", "mount --bind /dev/null /etc/resolv.conf",
+                *(f"mount -t tmpfs -o {'rw' if x == '/dev/shm' else 'ro'} none {x}" for x in hidden), 'exec "$@"']
+        settings = {"node.listen": f"{ADDRESSES[name]}:8000", "worker.slots": 2}
+        self.add_worker(name, settings | ({"node.advertise": name} if number == 1 else {})).prefix = [
+            "ip", "netns", "exec", name, "unshare", "--uts", "--mount", "sh", "-ec", "; ".join(boot), "sh"]
+
+    def cut_power(self, name: str) -> None:
+        ip(f"link set {name} nomaster")
+        self.nodes[name].kill()
+        for pid in subprocess.check_output(["ip", "netns", "pids", name]).split():
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(int(pid), signal.SIGKILL)
 
     def shell(self, folder, programs, text, check=True):
         """Runs commands as a user who has *programs* and Slurm's commands on the PATH."""
         (self.folder / folder).mkdir(exist_ok=True)
         path = ":".join([f"{self.folder}/bin", os.path.dirname(self.binary), programs, os.environ["PATH"]])
-        own = {"PATH": path, "OMPI_ALLOW_RUN_AS_ROOT": "1", "OMPI_ALLOW_RUN_AS_ROOT_CONFIRM": "1",
-               "OMPI_MCA_mpi_yield_when_idle": "1"}  # All hosts share the same processors.
+        own = {"PATH": path} | MPI_SETTINGS
         done = subprocess.run(["bash", "-ec", text], cwd=self.folder / folder, env=self.environment("ana") | own,
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True,
                               timeout=300, check=False)
@@ -85,32 +154,55 @@ class Hosts(SecureCluster):
         leader.start()
 
 
-def disturb(x, name, output):
-    """Kills the leader, drains a node, and lets the machines of both ranks die. *output* returns that of an attempt."""
-    def await_epochs(attempt, count):
+def disturb(x, name, dying_rank):
+    """Kills the leader, drains the node of one rank, and lets the machine of the other die."""
+    def epochs_of(attempt):
+        log = x.run("logs", name, f"--attempt={attempt}", client="ana").stdout
+        return [int(y) for y in re.findall(r"^epoch (\d+)", log, re.M)]
+
+    def await_attempt_after(earlier, condition):
+        """Returns the number of an attempt that has made progress, and the nodes of its ranks."""
         def has_advanced():
             task = x.task(name)
-            assert task["state"] not in ("FAILED", "SUCCEEDED") and task.get("attempt", 0) <= attempt, task
-            return task.get("attempt") == attempt and len(re.findall(r"^epoch \d+", output(attempt), re.M)) >= count
-        eventually(has_advanced, f"{count} epochs of attempt {attempt}", 300, 0.3)
-        return [rank["node"] for rank in x.task(name)["gang"]["ranks"]]
+            assert task["state"] not in ("FAILED", "SUCCEEDED"), task
+            attempt = task.get("attempt", 0)
+            return attempt > earlier and len(epochs_of(attempt)) >= 2 and condition(task) and task
+        task = eventually(has_advanced, f"progress after attempt {earlier}", 120, 0.3)
+        return task["attempt"], [rank["node"] for rank in task["gang"]["ranks"]]
 
-    await_epochs(1, 1)
+    first, nodes = await_attempt_after(0, lambda task: "checkpoint" in task)
     x.kill_leader()
-    drained = await_epochs(1, 4)[1]
+    drained = nodes[1 - dying_rank]
     x.ask("drain", drained, "--deadline=3s", client="ana")
-    for attempt, rank in (2, 0), (3, 1):
-        victim = await_epochs(attempt, 2)[rank]
-        x.ask("release", drained, client="ana")
-        ip(f"link set {victim} nomaster")
-        x.nodes[victim].kill()
-        await_epochs(attempt + 1, 1)
-        ip(f"link set {victim} master switch")
-        x.nodes[victim].start()
+    second, nodes = await_attempt_after(first, lambda task: task["checkpoint"]["attempt"] > first)
+    x.ask("release", drained, client="ana")
+    x.cut_power(victim := nodes[dying_rank])
+    third, _ = await_attempt_after(second, bool)
+    ip(f"link set {victim} master switch")
+    x.nodes[victim].start()
     x.ask("watch", name, client="ana")
+    starts = [epochs_of(attempt)[0] for attempt in (first, second, third)]
+    assert starts[0] < starts[1] <= starts[2], starts
     attempts = x.task(name)["attempts"]
-    assert len(attempts) == 4, attempts
-    return ", ".join(f"{y['reason']} on {'+'.join(y['nodes'])}" for y in attempts)
+    assert len(attempts) == 3, attempts
+    return ", ".join(f"{y['reason']} on {'+'.join(y['nodes'])} from epoch {n}" for y, n in zip(attempts, starts))
+
+
+def compare_runs(x, title, programs, inputs, output, command, dying_rank):
+    """Runs *command* on two nodes, once undisturbed. Both runs must have the same *output*."""
+    for name in f"calm-{title}", title:
+        (x.folder / "ana" / name).mkdir()
+        for file, text in inputs.items():
+            (x.folder / "ana" / name / file).write_text(text)
+        options = [f"--name {name} --nodes 2 --resume . --resume-every 2s --output {output}",
+                   *(f"--input {file}" for file in inputs), f"--env PATH={programs}:/usr/bin",
+                   *(f"--env {key}={value}" for key, value in MPI_SETTINGS.items())]
+        x.shell(f"ana/{name}", programs, f"coppice run {' '.join(options)} {command}")
+        story = disturb(x, name, dying_rank) if name == title else ""
+        x.shell(f"ana/{name}", programs, f"coppice watch {name}; coppice get {name}")
+    calm, disturbed = ((x.folder / "ana" / name / output).read_text() for name in (f"calm-{title}", title))
+    assert calm and calm == disturbed
+    print(f"{title}: {story}; the result is identical")
 
 
 def measure_start(x):
@@ -135,36 +227,23 @@ def try_launchers(x):
 
 
 def try_lammps(x):
-    def output(attempt):
-        """Returns the end of the job's output file, which each run of the script appends to."""
-        runs = re.split(r"10\.7\.0\.\d+\n10\.7\.0\.\d+\n", (x.folder / "disturbed/out").read_text())
-        return runs[attempt] if attempt < len(runs) else ""
-
-    for folder in "calm", "disturbed":
-        x.shell(folder, OPENMPI, "touch out")
-        (x.folder / folder / "in.melt").write_text(MELT)
-        (x.folder / folder / "job.sh").write_text(example("#!/bin/bash").replace("-in ", "-nonbuf -in "))
-    x.shell("calm", OPENMPI, "sbatch --wait -o out job.sh")
-    x.shell("disturbed", OPENMPI, "sbatch -J melt -o out --open-mode=append job.sh")
-    story = disturb(x, "melt", output)
-    calm, disturbed = ((x.folder / folder / "final.dump").read_text() for folder in ("calm", "disturbed"))
-    assert "with 2 MPI tasks" in output(4) and calm == disturbed
-    print(f"LAMMPS under mpirun: {story}; the final state is identical")
+    compare_runs(x, "lammps", OPENMPI, {"in.melt": MELT}, "final.dump",
+                 "--mpi -- mpirun --bind-to none lmp -nonbuf -in in.melt", 1)
+    assert "with 2 MPI tasks" in x.ask("logs", "lammps", client="ana")
 
 
-def try_pytorch(x):
-    for name in "calm", "train":
-        (x.folder / f"{name}-torch").mkdir()
-        (x.folder / f"{name}-torch/train.py").write_text(example("# train.py"))
-        command = example("coppice run").replace("--name train", f"--name {name} --env PATH={MPICH}:/usr/bin")
-        x.shell(f"{name}-torch", MPICH, command)
-        if name == "train":
-            story = disturb(x, name, lambda n: x.run("logs", "train", f"--attempt={n}", client="ana").stdout)
-        x.shell(f"{name}-torch", MPICH, f"coppice watch {name}; coppice get {name}")
-    difference = float(subprocess.check_output([f"{MPICH}/python", "-c", LARGEST_DIFFERENCE,
-                                                x.folder / "calm-torch/state.pt", x.folder / "train-torch/state.pt"]))
-    print(f"PyTorch with Gloo: {story}; the weights differ by at most {difference:g}")
-    assert difference < 1e-6
+def try_shards(x):
+    compare_runs(x, "pytorch", MPICH, {"train.py": SHARDED}, "weights",
+                 "-- sh -c 'OMP_NUM_THREADS=1 torchrun --nnodes $COPPICE_NODES --rdzv-backend=c10d"
+                 " --rdzv-endpoint=$MASTER_ADDR:$MASTER_PORT train.py'", 0)
+
+
+def try_guide(x):
+    (x.folder / "ana/guide").mkdir()
+    (x.folder / "ana/guide/train.py").write_text(example("# train.py"))
+    command = example("coppice run --name train").replace("--name train", f"--name train --env PATH={MPICH}:/usr/bin")
+    x.shell("ana/guide", MPICH, f"{command}coppice watch train; coppice get train; test -s state.pt")
+    print("the guide's PyTorch example succeeds")
 
 
 def run(binary, folder):
@@ -172,7 +251,7 @@ def run(binary, folder):
         x.found()
         x.enrol_client("ana", "operator")
         x.ask("slurm", "link", x.folder / "bin")
-        for step in measure_start, try_launchers, try_lammps, try_pytorch:
+        for step in measure_start, try_launchers, try_lammps, try_shards, try_guide:
             if step.__name__ in (sys.argv[4:] or [step.__name__]):
                 step(x)
                 sys.stdout.flush()

@@ -23,10 +23,9 @@ import random
 import sys
 import time
 
-import clocked_cluster
-import switched_cluster
-from clocked_cluster import eventually
-from seeds import first_seed
+from harness import clocked_cluster, switched_cluster
+from harness.clocked_cluster import eventually
+from harness.seeds import first_seed
 
 PARTS = ["full", "impatient", "spare", "deaths", "untidy"]
 SLOTS = 4

@@ -11,9 +11,9 @@ import random
 import subprocess
 import sys
 
-import side_by_side
-from seeds import first_seed
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.seeds import first_seed
+from harness.service_cluster import ServiceCluster
 
 NAMES = ["a", "b", "ab", "a.log", "a b", "#a", "!a", "é", "1", "[a]"]
 # The path components from which random ignore patterns are made.
@@ -58,6 +58,7 @@ def like_git(*place):
         print(f"{len(files & ignored)} of {len(files)} files are left out, as by git")
         foreign_patterns(x)
         whole_repositories(x)
+        refusals(x)
 
 
 def whole_repositories(x):
@@ -92,6 +93,38 @@ def whole_repositories(x):
             assert sorted(output(x, top, *named, *LIST).stdout.split()) == files, (client[0], name)
 
 
+def refusals(x):
+    """Checks which inputs both clients refuse because of files that git ignores, and what they send otherwise."""
+    (top := x.folder / "checkout").mkdir()
+    output(x, top, "sh", "-ec", r"""git init; mkdir -p data src/__pycache__ own ../elsewhere; mkdir -p py3/bin
+           printf '.env\ndata/\n*.csv\n__pycache__/\n' >.gitignore; echo '*' >py3/.gitignore
+           touch .env data/a.csv b.csv src/main.py src/__pycache__/main.pyc py3/pyvenv.cfg py3/bin/pip
+           touch own/.coppiceignore own/c.csv ../elsewhere/d.csv""")
+    tracked = ".gitignore own/.coppiceignore src/main.py"
+    script = ("import coppice, json, sys; x = coppice.Client().run(sys.argv[2:], **json.loads(sys.argv[1]));"
+              "x.result(); print(x.logs(), end='')")
+
+    def check(path, gitignore, sent):
+        flags = {None: [], True: ["--gitignore"], False: ["--no-gitignore"]}[gitignore]
+        for client in ([x.binary, "run", "-f", "--input", path, *flags, "--"],
+                       [sys.executable, "-Bc", script, json.dumps({"input": path, "gitignore": gitignore})]):
+            done = output(x, top, *client, *LIST, check=sent is not None)
+            assert sorted(done.stdout.split()) == sorted((sent or "").split()), (path, done)
+            assert sent or done.returncode != 0 and "'.env', 'b.csv', 'data';" in done.stderr, done
+
+    check(".", None, None)
+    check(".", True, tracked)
+    check("src", False, "src/main.py src/__pycache__/main.pyc")
+    check("data/", None, "data/a.csv")
+    check("*.csv", None, "b.csv")
+    check("../elsewhere", None, "elsewhere/d.csv")
+    (top / "f.toml").write_text('flow = "p/ignored"\n[jobs.a]\ncommand = "true"\ninput = "."\n')
+    x.refuses("gitignore = true or false", "apply", top / "f.toml")
+    output(x, top, "sh", "-ec", 'echo "gitignore = false" >>f.toml; "$0" apply f.toml; rm -r f.toml .env data b.csv',
+           x.binary)
+    check(".", None, tracked + " own/c.csv")
+
+
 def foreign_patterns(x):
     """Checks ignore files that are not UTF-8, in subfolders, or links."""
     (top := x.folder / "windows").mkdir()
@@ -101,11 +134,17 @@ def foreign_patterns(x):
     (top / "below/key").touch()
     (top / "below/.gitignore").write_text("key\n")
     for client in [x.binary, "run", "-f", "--input=.", "--"], [sys.executable, "-Bc", PYTHON]:
-        printed = output(x, top, *client, "true").stderr
+        printed = output(x, top, *client, "true", check=False).stderr
         assert ".env" in printed and "below/key" in printed, printed
         (top / ".coppiceignore").symlink_to(".gitignore")
         done = output(x, top, *client, "true", check=False)
         assert done.returncode != 0 and "line 2 of" in done.stderr and "is not UTF-8" in done.stderr, done
+        (top / ".coppiceignore").unlink()
+        for data, cause in ((".env\n".encode("utf-16-le"), "UTF-16 without a byte order mark"),
+                            (".env\n".encode("utf-16")[:-1], "is not valid UTF-16")):
+            (top / ".coppiceignore").write_bytes(data)
+            done = output(x, top, *client, "true", check=False)
+            assert done.returncode != 0 and cause in done.stderr, done
         (top / ".coppiceignore").unlink()
 
 
@@ -116,8 +155,8 @@ def warnings(*place):
         (top / ".env").touch()
         (top / ".gitignore").write_text(".env\nout\n")
         run = [x.binary, "run", "-f", "--input=.", "--output=out", "--script=-"]
-        done = output(x, top, *run, "--exclude=!a", text="ls -A\r\ntouch out\r\n")
-        assert ".env" in done.stdout and "names: '.env'" in done.stderr and "patterns work only" in done.stderr
+        done = output(x, top, *run, "--exclude=!a", "--no-gitignore", text="ls -A\r\ntouch out\r\n")
+        assert ".env" in done.stdout and "patterns work only" in done.stderr
         done = output(x, top, *run, "--exclude-from=.gitignore", text="ls -A; echo new >out")
         assert done.stdout == ".gitignore\n" and "warning" not in done.stderr and (top / "out").read_text() == "new\n"
         flow = 'flow = "p/f"\n[jobs.a]\ncommand = "true"\n'

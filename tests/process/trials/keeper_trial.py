@@ -16,9 +16,9 @@ import subprocess
 import sys
 import time
 
-import clocked_cluster
-from clocked_cluster import eventually
-from seeds import first_seed
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
+from harness.seeds import first_seed
 
 UNSHARE = ["unshare", "--map-root-user", "--pid", "--kill-child", "--mount-proc"]
 # Each command creates the file $0 when it runs. The second leaves a daemon, and orphans that the launcher has to reap.

@@ -13,7 +13,7 @@ import sys
 import time
 
 import resume_trial
-from clocked_cluster import eventually
+from harness.clocked_cluster import eventually
 
 SECONDS = 90  # Approximate duration of the simulation.
 INTERVAL = 6  # Seconds between restart files.
@@ -95,8 +95,7 @@ def main():
         inject_faults(trial, name)
         task = trial.ended(name, 10 * SECONDS)
         assert (task["state"], task["attempt"]) == ("SUCCEEDED", 5), task
-        assert task["warning"] == (f"it resumed without 'log.lammps' (see 'coppice get {name} --attempt=1'); "
-                                   "'--resume .' keeps all files, and --exclude marks those that are not needed")
+        assert "warning" not in task, task
         eventually(lambda: reference.poll() is not None, "the undisturbed run", 10 * SECONDS, 1)
         trial.ask("get", name)
         frames, wanted = frames_in(trial.home / "melt.dump"), frames_in(trial.home / "whole/melt.dump")

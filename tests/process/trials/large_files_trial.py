@@ -16,8 +16,8 @@ import threading
 import time
 import urllib.request
 
-from clocked_cluster import Node, eventually
-from stored_cluster import cluster
+from harness.clocked_cluster import Node, eventually
+from harness.stored_cluster import cluster
 
 MIB = 1 << 20
 
@@ -157,7 +157,7 @@ def move(args):
             return (trial.rows("task", task, "--patience=30s") or [{}])[0]
 
         task = shell(trial, f"""
-            if [ -e state/sum ]; then exec md5sum -c state/sum; fi
+            if [ -e state/sum ]; then md5sum -c state/sum && rm -r state; exit; fi
             mkdir state; head -c {args.megabytes}M /dev/urandom >state/model; md5sum state/model >state/sum
             echo ready; exec sleep 3600""", "--resume=state", "--stop-timeout=10s")
         patience = 120 + args.megabytes // 4

@@ -22,8 +22,8 @@ import types
 import urllib.error
 import urllib.request
 
-from clocked_cluster import PATIENCE, SKIPPED, eventually
-from secure_cluster import SecureCluster, enter_namespace
+from harness.clocked_cluster import PATIENCE, SKIPPED, eventually
+from harness.secure_cluster import SecureCluster, enter_namespace
 
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 URL = "http://127.0.0.1:7480"
@@ -36,7 +36,8 @@ class Lab(SecureCluster):
     """The members ann, bo and cy, of whom cy has no account, and the operators olga and otto."""
 
     def shell(self, who, script, *options):
-        return self.run("run", "--follow", "--attempts=1", *options, "--", "sh", "-c", script, client=who).stdout
+        return self.run("run", "--follow", "--attempts=1", *options, "--", "sh", "-c", f"exec 2>&1; {script}",
+                        client=who).stdout
 
     def task(self, name, who=None):
         return json.loads(self.ask("task", "--json", name, client=who))
@@ -141,7 +142,7 @@ def check_http(x, y):
     for path, methods in json.loads(x.http(y.other, "GET", "/v1/openapi.json")[1])["paths"].items():
         target = re.sub(r"{(\w+)}", lambda z: y.service if "/services" in path else names.get(z[1], "x"), path)
         for method in set(methods) & {"get", "post", "put", "delete"}:
-            if path.endswith(("/changes", "/progress")) or "/events/" in path:
+            if path.endswith(("/changes", "/progress", "/sign-in")) or "/events/" in path:
                 continue
             status, text = x.http(y.other, method.upper(), target)
             assert y.hidden not in text and (method == "get" or status >= 400), (method, target, status, text)
@@ -154,7 +155,9 @@ def check_inside(x, y):
     """A task reaches no process, file or secret of another member."""
     pid, *files = y.places
     for who in y.other, "cy":
-        for script in f"kill -0 {pid}", f"cat /proc/{pid}/environ", *(f"cat {file}" for file in files):
+        listed = x.shell(who, f"cat /proc/{pid}/cmdline /proc/1/cmdline /proc/self/comm")
+        assert listed.count("No such file") == 2 and listed.endswith("cat\n"), listed
+        for script in f"kill -0 {pid}", *(f"cat {file}" for file in files):
             assert re.search("not permitted|Permission denied", x.shell(who, script)), (who, script)
         assert f"belongs to {y.owner}" in x.shell(who, f"coppice cancel {y.task}")
     assert "is in another product" in x.shell(y.other, f"coppice logs {y.task}")
@@ -192,6 +195,11 @@ def check_colleagues(x):
     for who in "cy", "otto":
         x.forbids(who, "exec", y.task, "--", "id")
         x.forbids(who, "change", y.task, "--env=A=1")
+    left = x.ask("run", "--wait", "--", "sh", "-c", f"echo {HIDDEN} >left", client="ann").strip()
+    x.forbids("cy", "get", left)
+    assert x.http("cy", "GET", f"/v1/files/{left}/content?path=left")[0] == 403
+    assert x.http("ann", "GET", f"/v1/files/{left}/content?path=left") == (200, f"{HIDDEN}\n")
+    assert all(" left" in x.ask("files", left, client=who) for who in ("ann", "otto"))
 
 
 def check_ranks(x):

@@ -3,7 +3,7 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """What monitors see of three real managers: metrics, the access log and the journal, and what all say of lost data.
 
-BINARY is the program coppice. TOOLS is the folder that scripts/install-prometheus fills.
+BINARY is the program coppice. TOOLS is the folder that scripts/install/prometheus fills.
 """
 
 import argparse
@@ -23,8 +23,8 @@ import tempfile
 import time
 import urllib.parse
 
-from clocked_cluster import PR_SET_PDEATHSIG, SKIPPED, Node, eventually, free_ports
-from patience import with_patience
+from harness.clocked_cluster import PR_SET_PDEATHSIG, SKIPPED, Node, eventually, free_ports
+from harness.patience import with_patience
 
 HERE = pathlib.Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "examples" / "monitoring"
@@ -42,7 +42,7 @@ attempts = 1
 """
 SERVICES = f"""
 [service.web]
-command = /usr/bin/python3 {HERE}/mirror_app.py
+command = /usr/bin/python3 {HERE}/harness/mirror_app.py
 instances = 2
 
 [service.nowhere]
@@ -301,7 +301,7 @@ def main() -> int:
     parser.add_argument("--scrape", action="store_true", help="let Prometheus scrape, and wait for its alerts")
     args = parser.parse_args()
     if not (args.tools / "promtool").exists():
-        print("SKIPPED: promtool is missing; run scripts/install-prometheus")
+        print("SKIPPED: promtool is missing; run scripts/install/prometheus")
         return SKIPPED
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(1))  # Lets the trial stop what it has started.
     folder = pathlib.Path(tempfile.mkdtemp(prefix="coppice-monitoring-"))

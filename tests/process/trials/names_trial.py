@@ -6,9 +6,9 @@
 
 import json
 
-import side_by_side
-from clocked_cluster import eventually
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.service_cluster import ServiceCluster
 
 FLOW = """flow = "etl/day"
 [trigger]

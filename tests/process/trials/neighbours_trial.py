@@ -16,7 +16,7 @@ import subprocess
 import sys
 import tempfile
 
-from clocked_cluster import SKIPPED, eventually
+from harness.clocked_cluster import SKIPPED, eventually
 from members_trial import Lab, isolate_as_root
 
 PEOPLE = {"ann": ["member", "--product=one"], "bo": ["member", "--product=one"], "cy": ["member", "--product=two"],
@@ -163,6 +163,7 @@ def check_services_and_environments(x):
     """Members regenerate their own services, and list and remove their own environments."""
     x.ask("service", "apply", "--wait", "-", client="ann",
           text="[service.web]\ncommand = sh -c 'touch ~/file && sleep 600'\nport = none\nmin_healthy = 200ms")
+    assert "hasData" not in x.ask("service", "show", "--json", "web"), "its home keeps it on its node"
     x.refuses("belongs to ann", "regenerate", "web", client="bo")
     x.forbids("ann", "regenerate", "a")
     x.ask("regenerate", "web", "--wait", client="ann")

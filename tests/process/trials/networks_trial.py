@@ -21,9 +21,9 @@ import tempfile
 import threading
 import time
 
-from clocked_cluster import SKIPPED, Node, eventually
-from slow_network import DOWN, UP, Network
-from switched_cluster import enter_own_network
+from harness.clocked_cluster import SKIPPED, Node, eventually
+from harness.slow_network import DOWN, UP, Network
+from harness.switched_cluster import enter_own_network
 
 BINARY = os.path.abspath(sys.argv[1])
 MANAGERS = ["a", "b", "c"]

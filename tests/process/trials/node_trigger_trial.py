@@ -16,9 +16,9 @@ import random
 import sys
 import time
 
-import clocked_cluster
-from clocked_cluster import PATIENCE, eventually
-from seeds import first_seed
+from harness import clocked_cluster
+from harness.clocked_cluster import PATIENCE, eventually
+from harness.seeds import first_seed
 
 # Each line of the journal names the trigger, the attempt's folder, the run and its data.
 JOURNAL = ('''sh -c 'echo "{name} $COPPICE_ATTEMPT_FOLDER {{{{run}}}} {data}" >> {folder}/journal' ''')

@@ -17,7 +17,7 @@ import sys
 import tempfile
 import urllib.request
 
-from clocked_cluster import PATIENCE, Node, eventually, free_ports
+from harness.clocked_cluster import PATIENCE, Node, eventually, free_ports
 
 DEFINITIONS = """
 flow = "p/f"
@@ -80,7 +80,7 @@ class Trial:
         """`run --follow` ends like its command."""
         assert self.run("status").returncode == 0
         for words, out, code in [
-                (["--", "sh", "-c", "echo out; echo err >&2"], "out\nerr\n", 0),
+                (["--", "sh", "-c", "echo out; echo err >&2"], "out\n", 0),
                 (["--attempts=1", "--", "sh", "-c", "printf a; exit 42"], "a", 42),
                 (["--attempts=1", "--", "sh", "-c", "kill -KILL $$"], "", 137),
                 (["--attempts=1", "--", "/no/such/program"], None, 127),
@@ -89,6 +89,47 @@ class Trial:
                  "0\n1\n2\n", 7)]:
             done = self.run("run", "--follow", *words)
             assert done.returncode == code and out in (done.stdout, None), done
+
+    def check_redirections(self):
+        """A file holds the output of one run, or the exit code says otherwise."""
+        def shell(line, script):
+            run = f"{self.binary} run -f --attempts=2 --backoff=10ms"
+            done = subprocess.run(["sh", "-c", f'r() {{ {run} "$@" -- sh -c "$S"; echo "=$?"; }}; {line}'], check=False,
+                                  env={**self.environment, "S": script}, cwd=self.folder, capture_output=True,
+                                  text=True, timeout=PATIENCE)
+            return done.stdout, done.stderr
+
+        data = self.folder / "data"
+        data.write_bytes(os.urandom(3_000_000))
+        mixed = f"echo e1 >&2; cat {data} & for i in $(seq 200); do echo $i >/dev/stderr; done; wait"
+        assert shell("r -q >f 2>e; xargs <e", mixed)[0].split() == ["e1", *map(str, range(1, 201))]
+        assert (self.folder / "f").read_bytes() == data.read_bytes() + b"=0\n"
+        assert shell("r -q --key=k; r -q --key=k 2>&1", "echo e >&2") == ("=0\ne\n=0\n", "e\n")
+        assert shell("r", "echo e >&2; [ $COPPICE_ATTEMPT = 2 ] && echo a")[0] == "a\n=0\n"
+        once = "echo a$COPPICE_ITEM; [ $COPPICE_ATTEMPT = 2 ] && printf b"
+        assert shell("{ echo head; r; } >f; cat f", once)[0] == "head\na\nb=0\n"
+        assert shell("echo old >f; r --split=5-6 >>f; cat f", once)[0] == "old\na5\nba6\nb=0\n"
+        assert shell("r >f 2>&1; tail -n +2 f", once)[0] == "a\nb=0\n"
+        out, errors = shell("r", once)
+        assert out == "a\na\nb=125\n" and "attempt 2 of task" in errors and "started over" in errors, (out, errors)
+        intruding = f"echo a; until grep -q a {self.folder}/f; do sleep 0.05; done; echo other >>{self.folder}/f; "
+        out = shell(": >f; r >>f; cat f", f"[ $COPPICE_ATTEMPT = 2 ] || {{ {intruding} exit 1; }}")[0]
+        assert out == "a\nother\n=125\n", out
+        resumed = '[ -z "$COPPICE_CHECKPOINT" ] || exec echo b; echo a; echo 1 >s; coppice checkpoint s; exit 1'
+        assert shell("r", resumed)[0] == "a\nb\n=0\n"
+        script = '[ -z "$COPPICE_CHECKPOINT" ] || exec echo b; echo a; echo e >&2; echo 1 >s; {}; echo b; exit 1'
+        repeats = script.format("coppice checkpoint s")
+        assert shell("{ echo head; r; } >f; cat f", repeats)[0] == "head\na\nb\n=0\n"
+        assert shell("r -q >f 2>&1; cat f", repeats)[0] == "a\ne\nb\n=0\n"
+        assert shell("r", repeats)[0] == "a\nb\nb\n=125\n"
+        bare = "echo checkpoint s >&3; until coppice task $COPPICE_TASK_ID | grep -q ^checkpoint; do :; done"
+        assert shell("r >f; cat f", script.format(bare))[0] == "a\nb\n=0\n"
+        python = ("import coppice as c; c.restore(0) or (print('a'), c.checkpoint(1), print('b', flush=True), exit(1));"
+                  " print('b')")
+        sdk = pathlib.Path(__file__).resolve().parents[3] / "sdk/python"
+        assert shell("r >f; cat f", f'PYTHONPATH={sdk} {sys.executable} -Bc "{python}"')[0] == "a\nb\n=0\n"
+        restarts = "echo banner; [ -e s ] || { echo 1 >s; echo a; exit 1; }"
+        assert shell("r --resume=s", restarts)[0] == "banner\na\nbanner\n=0\n"
 
     def check_ctrl_c(self):
         """Ctrl-C cancels a followed task."""
@@ -131,8 +172,29 @@ class Trial:
         assert line == "on\n", line
         self.add_worker("w2")
         self.worker.kill()
-        assert (client.stdout.read(), client.wait()) == ("attempt 2\n", 0)
+        assert (client.stdout.read(), client.wait()) == ("attempt 2\n", 125)
         assert "missing" in client.stderr.read()
+
+    def check_removed_worker(self):
+        """Logs outlast the worker that wrote them."""
+        worker = self.add_worker("old")
+        lines = "".join(f"{i}\n" for i in range(1, 200_001))
+        expected = {"true": "", "echo short": "short\n", "seq 2000; exit 1": lines[:lines.index("2001\n")],
+                    "echo $PIN; seq 200000": "*" * 12 + "\n" + lines}
+        tasks = {script: self.run("run", "--wait", "--node=old", "--private-env=PIN=a-secret-pin", "--",
+                                  "sh", "-c", script).stdout.strip() for script in expected}
+        keyed = "run", "--follow", "-q", "--node=old", "--key=apart", "--", "sh", "-c", "echo out; echo err >&2"
+        assert self.run(*keyed).returncode == 0
+        assert self.run("drain", "--wait", "old").returncode == 0
+        worker.kill()
+        eventually(lambda: self.run("forget", "old").returncode == 0, "the removal of the worker", pause=0.2)
+        for script, task in tasks.items():
+            done = self.run("logs", task)
+            assert (done.returncode, done.stdout) == (0, expected[script]), (script, done.stderr)
+            assert self.get(f"tasks/{task}/logs").decode() == expected[script]
+        assert self.run("logs", "--tail=2", task).stdout == "199999\n200000\n"
+        done = self.run(*keyed)
+        assert (done.returncode, done.stdout, done.stderr) == (0, "out\n", "err\n"), done
 
 
 def main():
@@ -141,8 +203,8 @@ def main():
     with tempfile.TemporaryDirectory(prefix="coppice-output-") as folder:
         trial = Trial(options.parse_args().binary, pathlib.Path(folder))
         try:
-            for check in (trial.check_exit_codes, trial.check_ctrl_c, trial.check_paths, trial.check_node_trigger,
-                          trial.check_faults):
+            for check in (trial.check_exit_codes, trial.check_redirections, trial.check_ctrl_c, trial.check_paths,
+                          trial.check_node_trigger, trial.check_faults, trial.check_removed_worker):
                 print(check.__doc__, flush=True)
                 check()
         finally:

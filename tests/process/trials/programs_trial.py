@@ -19,7 +19,7 @@ import threading
 import time
 
 import resume_trial
-from clocked_cluster import eventually
+from harness.clocked_cluster import eventually
 
 SECONDS = 75  # About how long each program works.
 # The value of --resume-every, in seconds.
@@ -153,7 +153,7 @@ def move_all(trial, programs):
             assert node.stop() == 0
         else:
             node.kill()
-            for folder in ("attempts", "kept"):
+            for folder in ("attempts", "tasks", "kept"):
                 for x in (trial.top / node.name).glob(f"*/work/*/{folder}"):
                     shutil.rmtree(x)
         for x in programs:

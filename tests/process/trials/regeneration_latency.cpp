@@ -13,8 +13,8 @@
 //
 // Without a limit it suits a busy machine: fewer requests, and longer timeouts.
 
-#include "tests/process/trials/counting.hpp"
-#include "tests/process/trials/regeneration_place.hpp"
+#include "tests/process/harness/counting.hpp"
+#include "tests/process/harness/regeneration_place.hpp"
 
 #include <signal.h>
 

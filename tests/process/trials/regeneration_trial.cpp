@@ -21,8 +21,8 @@
 
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/wall_clock.hpp"
-#include "tests/process/trials/counting.hpp"
-#include "tests/process/trials/regeneration_place.hpp"
+#include "tests/process/harness/counting.hpp"
+#include "tests/process/harness/regeneration_place.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <signal.h>

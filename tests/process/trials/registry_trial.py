@@ -13,9 +13,9 @@ import socket
 import threading
 import time
 
-import side_by_side
-from clocked_cluster import eventually
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.service_cluster import ServiceCluster
 
 MANIFEST = b'{"schemaVersion":2,"layers":[]}'
 APPTAINER = """#!/bin/sh

@@ -14,8 +14,8 @@ import subprocess
 import sys
 import threading
 
-import clocked_cluster
-from clocked_cluster import eventually
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
 
 
 class Load:

@@ -16,8 +16,8 @@ import subprocess
 import sys
 import time
 
-import clocked_cluster
-from clocked_cluster import Node, eventually
+from harness import clocked_cluster
+from harness.clocked_cluster import Node, eventually
 
 FILE_MIB = 50
 

@@ -14,10 +14,10 @@ import shutil
 import subprocess
 import sys
 
-import secure_cluster
-from clocked_cluster import try_out
-from service_cluster import ServiceCluster
-from tiny_packages import write_project, write_wheel
+from harness import secure_cluster
+from harness.clocked_cluster import try_out
+from harness.service_cluster import ServiceCluster
+from harness.tiny_packages import write_project, write_wheel
 
 PYTHON = "/usr/bin/python3"
 FREEZE = ["python", "-m", "pip", "freeze"]
@@ -97,7 +97,7 @@ def check_uv_project(x, folder, uv):
     shell(uv / "uv", "lock", "-q", "--no-cache", cwd=project)
     log = x.ask("run", "-fq", "--attempts=1", "--node=u", "--setup=project/uv.lock", "--", "python", "-c",
                 "import importlib.metadata as m; print(*sorted(x.name + x.version for x in m.distributions()))")
-    assert log.endswith("\nalpha1.0 beta1.0\n"), log
+    assert log == "alpha1.0 beta1.0\n", log
     print("uv.lock: the dependencies, without the project")
 
 

@@ -14,7 +14,7 @@ import subprocess
 import sys
 import tempfile
 
-from clocked_cluster import PATIENCE, Node, eventually, free_ports
+from harness.clocked_cluster import PATIENCE, Node, eventually, free_ports
 
 MIB = 1 << 20
 HOLD_MEMORY = "import time; b = b'x' * ({mib} << 20); {then}"

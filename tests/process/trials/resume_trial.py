@@ -15,7 +15,7 @@ import tempfile
 import urllib.request
 
 import files_trial
-from clocked_cluster import PATIENCE, SKIPPED, eventually
+from harness.clocked_cluster import PATIENCE, SKIPPED, eventually
 
 # Counts up in two files that must agree, and records each SIGINT in the file `signals`.
 COUNTER = """
@@ -106,11 +106,12 @@ def check_folders(trial):
 
 
 def check_leftover(trial):
-    """A process that is left behind and stopped is a warning, also of the whole job."""
-    script = "echo >out; sleep 1000 & until grep -q sleep /proc/$!/comm; do sleep 0.1; done"
-    done = trial.run("run", "--wait", "--split=1", "--output=out", "--", "sh", "-c", script)
-    assert done.returncode == 0 and "outputs may be incomplete" in done.stderr, done
-    assert re.search(r"^warning .*\(sleep\)", trial.ask("task", done.stdout.strip() + "/0"), re.M)
+    """A process that is left behind may finish an output, and a monitor is stopped without a warning."""
+    name = trial.shell("while sleep 0.1; do date; done >monitor & for i in 1 2 3; do echo $i >>out; sleep 0.5; done &",
+                       "--output=out")
+    task = trial.ended(name)
+    assert task["state"] == "SUCCEEDED" and "warning" not in task, task
+    assert trial.fetched_sizes(0, name) == {"out": 6} and "left behind" in trial.log(name, 1)
 
 
 def check_moves(trial):

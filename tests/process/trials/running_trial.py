@@ -19,9 +19,9 @@ import subprocess
 import termios
 import urllib.request
 
-import side_by_side
-from clocked_cluster import PATIENCE, eventually
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.clocked_cluster import PATIENCE, eventually
+from harness.service_cluster import ServiceCluster
 
 FAKE_SMI = "#!/bin/sh\necho '0, GPU-aa, 87, 1024, 8192'\n"
 

@@ -11,8 +11,8 @@
 //
 // With --gentle, clients pause between their requests.
 
+#include "tests/process/harness/counting.hpp"
 #include "tests/process/support/real_node.hpp"
-#include "tests/process/trials/counting.hpp"
 
 #include <algorithm>
 #include <chrono>

@@ -6,10 +6,10 @@
 
 import json
 
-import side_by_side
-from clocked_cluster import eventually
-from service_cluster import ServiceCluster
-from tiny_packages import write_project, write_wheel
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.service_cluster import ServiceCluster
+from harness.tiny_packages import write_project, write_wheel
 
 
 def write_setup(x, text):
@@ -50,7 +50,8 @@ def kills(*place):
         assert x.ask("run", "-fq", write_setup(x, "one"), "--", "sh", "-c",
                      "stat -c %A $(command -v tool)").count("w") == 0
         assert count(x, "done") == 2
-        assert x.ask("run", "-fq", write_setup(x, "one"), "--product=other", "--", "tool") == "began\none\n"
+        done = x.run("run", "-fq", write_setup(x, "one"), "--product=other", "--", "tool")
+        assert (done.returncode, done.stdout) == (0, "one\n") and "began\n" in done.stderr, done
 
 
 def failures(*place):
@@ -122,7 +123,8 @@ def listing(*place):
         x.refuses("is not a worker", "environments", "a")
         x.refuses("is not an id", "environments", "--remove", "setup.sh")
         assert "from node v" in x.ask("environments", "--remove", row["id"][:8])
-        assert x.ask("run", "-fq", write_setup(x, "one"), "--node=v", "--", "tool") == "began\none\n"
+        done = x.run("run", "-fq", write_setup(x, "one"), "--node=v", "--", "tool")
+        assert (done.returncode, done.stdout) == (0, "one\n") and "began\n" in done.stderr, done
         (x.folder / "end").touch()
         x.ask("watch", task)
 

@@ -7,9 +7,9 @@ import concurrent.futures
 import json
 import urllib.request
 
-import side_by_side
-from clocked_cluster import eventually
-from secure_cluster import SecureCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.secure_cluster import SecureCluster
 
 
 class Site(SecureCluster):

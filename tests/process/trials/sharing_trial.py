@@ -12,8 +12,8 @@ import os
 import sys
 import time
 
-from clocked_cluster import Node, eventually
-from stored_cluster import cluster
+from harness.clocked_cluster import Node, eventually
+from harness.stored_cluster import cluster
 
 BINARY = sys.argv[1]
 FULL = "--full" in sys.argv

@@ -22,9 +22,8 @@ import sys
 import termios
 import time
 
-import clocked_cluster
-import timeouts
-from clocked_cluster import eventually
+from harness import clocked_cluster, timeouts
+from harness.clocked_cluster import eventually
 
 PATIENCE = 30
 CODES = re.compile(rb"\x1b\[[0-9;?]*[A-Za-z]|\x1b[()][A-Z0-9]|[\r\x07]")

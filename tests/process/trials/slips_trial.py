@@ -10,9 +10,9 @@ import signal
 import subprocess
 import sys
 
-import clocked_cluster
-from clocked_cluster import eventually
-from frames_job import run_checks
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
+from harness.frames_job import run_checks
 
 
 def check_empty_manager(x):

@@ -18,9 +18,9 @@ import socket
 import subprocess
 import sys
 
-from clocked_cluster import SKIPPED, try_out
-from secure_cluster import enter_namespace
-from slurm_cluster import SlurmCluster
+from harness.clocked_cluster import SKIPPED, try_out
+from harness.secure_cluster import enter_namespace
+from harness.slurm_cluster import SlurmCluster
 
 HERE = pathlib.Path(__file__).resolve()
 FILES = HERE.parents[1] / "slurm"

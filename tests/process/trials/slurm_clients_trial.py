@@ -15,9 +15,9 @@ import os
 import pathlib
 import shutil
 
-import side_by_side
-from clocked_cluster import eventually
-from slurm_cluster import SlurmCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.slurm_cluster import SlurmCluster
 
 # A shell snippet that creates the file `started`, then waits for the file `go`.
 WAIT = "touch started; until [ -e go ]; do sleep 0.1; done"

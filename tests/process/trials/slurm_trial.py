@@ -9,9 +9,9 @@ import json
 import sys
 import time
 
-import side_by_side
-from clocked_cluster import eventually
-from slurm_cluster import SlurmCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.slurm_cluster import SlurmCluster
 
 SAVE_WHEN_WARNED = """
 [ ! -e state ] || exec grep -q saved state

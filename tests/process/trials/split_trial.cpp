@@ -5,12 +5,12 @@
 // frozen and cut off from each other again and again. The judge is the journal
 // that the pieces write themselves, and their rows: each succeeds once.
 
-#include "tests/process/trials/faults.hpp"
-#include "tests/process/trials/journal.hpp"
-#include "tests/process/trials/judgement.hpp"
-#include "tests/process/trials/parts.hpp"
-#include "tests/process/trials/trial_options.hpp"
-#include "tests/process/trials/world.hpp"
+#include "tests/process/harness/faults.hpp"
+#include "tests/process/harness/journal.hpp"
+#include "tests/process/harness/judgement.hpp"
+#include "tests/process/harness/parts.hpp"
+#include "tests/process/harness/trial_options.hpp"
+#include "tests/process/harness/world.hpp"
 
 #include <chrono>
 #include <cstdio>

@@ -15,10 +15,10 @@ import subprocess
 import sys
 import time
 
-from clocked_cluster import eventually, try_out
-from fleet_cluster import FleetCluster
-from secure_cluster import HOST
-from switched_cluster import enter_own_network, ip
+from harness.clocked_cluster import eventually, try_out
+from harness.fleet_cluster import FleetCluster
+from harness.secure_cluster import HOST
+from harness.switched_cluster import enter_own_network, ip
 
 WORKERS, AT_ONCE, PIECES, STEPS = 200, 20, 240, 40
 PIECE = """#!/bin/sh

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""Shows that a resumed task finds all of its work, and that an incomplete result is never silent.
+"""Shows that a resumed task finds all of its work, however it was saved.
 
 COPPICE_FIRST_SEED and COPPICE_SEEDS choose the generated programs.
 """
@@ -15,9 +15,9 @@ import shutil
 import subprocess
 import sys
 
-import clocked_cluster
-from clocked_cluster import eventually
-from frames_job import run_checks
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
+from harness.frames_job import run_checks
 
 FIRST_SEED, SEEDS = int(os.environ.get("COPPICE_FIRST_SEED", "1")), int(os.environ.get("COPPICE_SEEDS", "6"))
 EVENTS = ["drain", "drain", "kill", "fail", "input", "input", "env", "continue"]
@@ -27,8 +27,14 @@ ACTIONS = ["echo {n} >{p}", "echo {n} >>{p}", "cat option >>{p}", "mv -T {p} {q}
            "touch -r {p} .time; printf {n} | dd of={p} conv=notrunc; touch -r .time {p}"]
 LISTING = """{ find . -mindepth 1 ! -type d -printf '%p %y %m %n %l\\n' -o -printf '%p\\n'
              find . -type f -exec cksum {} +; } | sort >$REPORT.listing"""
+# The three ways to checkpoint: what a program does to save, and then before it fails. Only `coppice checkpoint` has
+# taken its snapshot by then. The line allows for the start of the next step.
+WAYS = [(":", ":"), ("coppice checkpoint state", "rm -rf a d in; echo >>b"),
+        ("echo checkpoint state >&$COPPICE_PROGRESS_FD", "echo >next")]
 AT_GATE = """if [ ! -e $REPORT.{i} ]; then
-  touch $REPORT.{i}; until [ -s $REPORT.{i} ]; do sleep 0.2; done; exit $(cat $REPORT.{i})
+  touch $REPORT.{i}
+  until [ -s $REPORT.{i} ]; do sleep 0.2; [ ! -e $COPPICE_ATTEMPT_FOLDER/checkpoint-wanted ] || {save}; done
+  {spoil}; exit $(cat $REPORT.{i})
 fi"""
 
 
@@ -39,6 +45,20 @@ def generate(seed):
                       for _ in range(12)) for _ in range(len(EVENTS) + 1)]
 
 
+def script_of(seed):
+    save, spoil = WAYS[seed % len(WAYS)]
+    return "\n".join(
+        f"rm -f next; if [ $(cat ${{COPPICE_CHECKPOINT:-state}} || echo 0) = {i} ]; then\n{phase}\n"
+        f"echo {i + 1} >state; {save}; COPPICE_CHECKPOINT=; echo {i} >>$REPORT.ran\nfi\n"
+        + (AT_GATE.format(i=i, save=save, spoil=spoil) if i < len(EVENTS) else LISTING)
+        for i, phase in enumerate(generate(seed)))
+
+
+def has_saved(x, task):
+    info = json.loads(x.ask("task", "--json", task))
+    return "resume" in info["spec"]["exec"]["files"] or info.get("checkpoint", {}).get("attempt") == info["attempt"]
+
+
 def disturb(x, workers, event, gates):
     """Ends the attempts that wait at *gates*, a file for each task."""
     if event == "drain":
@@ -46,6 +66,8 @@ def disturb(x, workers, event, gates):
         x.ask("drain", "--wait", workers[0].name)
         workers.reverse()
     elif event == "kill":
+        for task in gates:  # Otherwise it would rightly repeat a phase.
+            eventually(lambda y=task: has_saved(x, y), "the checkpoint", pause=0.1)
         workers[0].kill()
         workers[0].start()
     elif event in ("input", "env"):
@@ -66,17 +88,15 @@ def check_generated(x):
     tasks = {}
     for seed in range(FIRST_SEED, FIRST_SEED + SEEDS):
         shutil.copytree(x.top / "in", x.top / f"calm{seed}/in")
-        x.submit("--resume=.", "--input=in", "--input=option", "--continue-on=85", "--attempts=9", "--stop-timeout=9s",
-                 f"--env=REPORT={x.top}/{seed}", script="\n".join(
-                     f"if [ ! -e done{i} ]; then\n{phase}\ntouch done{i}; echo {i} >>$REPORT.ran\nfi\n"
-                     + (AT_GATE.format(i=i) if i < len(EVENTS) else LISTING) for i, phase in enumerate(generate(seed))))
+        x.submit(*["--resume=."] * (seed % len(WAYS) == 0), "--input=in", "--input=option", "--continue-on=85",
+                 "--attempts=9", "--stop-timeout=9s", f"--env=REPORT={x.top}/{seed}", script=script_of(seed))
         tasks[x.id] = seed
     events = random.Random(FIRST_SEED).sample(EVENTS, len(EVENTS))
     for i, event in enumerate([*events, None]):
         for seed in tasks.values():
             shutil.copy(x.top / "option", x.top / f"calm{seed}")
-            subprocess.run(["sh", "-c", f"{generate(seed)[i]}\ntouch done{i}\n{LISTING}"], cwd=x.top / f"calm{seed}",
-                           env={**os.environ, "REPORT": f"{x.top}/calm{seed}"}, capture_output=True, check=True)
+            subprocess.run(["sh", "-c", f"{generate(seed)[i]}\necho {i + 1} >state\n{LISTING}"], capture_output=True,
+                           cwd=x.top / f"calm{seed}", env={**os.environ, "REPORT": f"{x.top}/calm{seed}"}, check=True)
             x.await_file(f"{seed}.{i if event else 'listing'}")
         if event == "input":
             (x.top / "option").write_text(f"{i}\n")
@@ -90,11 +110,11 @@ def check_generated(x):
 
 
 def check_left_behind(x):
-    """Companion files move. Other files cause a warning, which later jobs inherit, and can be fetched."""
+    """Files that `resume` does not name move too, unless they are excluded."""
     x.start(x.manager, x.worker("w"))
     (x.top / "f.toml").write_text("""flow = "p/f"
         [jobs.a]
-        script = 'test -e state && exec mv out.part out; touch state out.part plot x.tmp; exit 85'
+        script = 'test -e state -a ! -e x.tmp && exec mv plot out; touch state plot x.tmp; exit 85'
         resume = "state"
         output = "out"
         exclude = "*.tmp"
@@ -106,10 +126,7 @@ def check_left_behind(x):
     x.ask("apply", "f.toml")
     started = x.ask("flow", "start", "p/f")
     x.ask("watch", started)
-    assert "warning: b: its inputs depend on job a, which has a warning: it resumed without 'plot' (" in x.ask(
-        "flow", "status", started)
-    assert "'--resume .'" in x.run("get", f"{started}/a").stderr
-    assert "plot" in x.ask("files", f"{started}/a", "--attempt=1")
+    assert "warning" not in x.ask("flow", "status", started)
     x.ask("files", f"{started}/a", "--remove")
     assert "warning: a: its outputs were removed" in x.ask("flow", "status", started)
 

@@ -10,8 +10,8 @@ import sys
 import tempfile
 import time
 
-from clocked_cluster import PATIENCE, SKIPPED, eventually
-from secure_cluster import SecureCluster, enter_namespace
+from harness.clocked_cluster import PATIENCE, SKIPPED, eventually
+from harness.secure_cluster import SecureCluster, enter_namespace
 
 
 def expect_exit(node):

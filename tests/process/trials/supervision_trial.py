@@ -12,9 +12,9 @@ import re
 import threading
 import urllib.request
 
-import side_by_side
-from clocked_cluster import eventually
-from secure_cluster import SecureCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.secure_cluster import SecureCluster
 
 MANUAL = pathlib.Path(__file__).parents[3] / "docs/internals/processes.md"
 FLOW = """

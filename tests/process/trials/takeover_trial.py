@@ -16,9 +16,9 @@ import subprocess
 import sys
 import uuid
 
-import clocked_cluster
-from clocked_cluster import eventually
-from frames_job import FRAMES, RESUME, run_checks
+from harness import clocked_cluster
+from harness.clocked_cluster import eventually
+from harness.frames_job import FRAMES, RESUME, run_checks
 
 
 def check_drain(x):
@@ -67,14 +67,38 @@ def check_removed_input(x):
     assert [y.name for y in (x.top / "got/inbox").iterdir()] == ["c"]
 
 
-def check_script_warns(x):
-    """A script with `coppice checkpoint` starts in a new folder, so its earlier outputs are missing."""
+def check_script(x):
+    """A script with `coppice checkpoint` finds its folder as it was at that call, and under the same path."""
+    (x.top / "data").mkdir()
+    (x.top / "data/a").touch()
     x.start(x.manager, x.worker("w"))
-    for early, warns in ("true", False), ("echo >out", True):
-        x.submit("--output=out", "--continue-on=85", script=f"""test -n "$COPPICE_CHECKPOINT" && exec touch out
-            {early}; echo >state; coppice checkpoint state; exit 85""")
+    x.submit("--output=out", "--readonly-input=data", "--continue-on=85", script="""set -e
+        [ -z "$COPPICE_CHECKPOINT" ] || { cmp state "$COPPICE_CHECKPOINT"; exec test $(cat state) = $PWD -a ! -L data; }
+        rm data; echo early >out; echo $PWD >state; coppice checkpoint state; echo late >>out; exit 85""")
+    x.ask("watch", x.id)
+    x.ask("get", x.id)
+    assert (x.top / "out").read_text() == "early\n" and "warning" not in x.task(), x.task()
+    x.submit("--resume=state", "--attempt-timeout=1h", "--warn-signal=USR1", "--warn-before=3597s", script="""
+        test -e state && exit; trap 'echo >state; exit 0' USR1; while sleep 0.1; do :; done""")
+    x.ask("watch", x.id)
+    assert [y["reason"] for y in x.task()["attempts"]] == ["ATTEMPT_TIMEOUT", "COMPLETED"], x.task()
+
+
+def check_new_excludes(x):
+    """`change --exclude` reaches the running attempt, and an excluded input is placed again."""
+    (x.top / "data").touch()
+    x.start(x.manager, x.worker("w"))
+    for name, options, save in ("named", [], "coppice checkpoint state"), ("resumed", ["--resume=state"], "true"):
+        x.submit(*options, "--input=data", "--exclude=old", "--output=out", "--continue-on=85", script=f"""set -e
+            [ ! -e state ] || {{ echo * >out; exit; }}
+            touch old scratch rows $TOP/{name}; until [ -e $TOP/{name}.go ]; do sleep 0.1; done
+            echo >state; {save}; exit 85""")
+        x.await_file(name)
+        assert "next attempt" not in x.ask("change", x.id, "--exclude=scratch", "--exclude=data")
+        (x.top / f"{name}.go").touch()
         x.ask("watch", x.id)
-        assert ("written to 'out'" in x.task().get("warning", "")) == warns, x.task()
+        x.ask("get", x.id, "--to", x.top / f"{name}.got")
+        assert (x.top / f"{name}.got/out").read_text().replace("out ", "") == "data old rows state\n"
 
 
 def check_too_large(x):
@@ -186,8 +210,8 @@ def check_reboot(x):
         x.finish()
 
 
-CHECKS = [check_drain, check_running, check_finished, check_too_large, check_continue, check_script_warns, check_kill,
-          check_removed_input]
+CHECKS = [check_drain, check_running, check_finished, check_too_large, check_continue, check_script, check_kill,
+          check_removed_input, check_new_excludes]
 
 
 def run(args, folder):

@@ -8,11 +8,11 @@
 // acknowledgements and the tasks' own journal of starts and ends, not Coppice's
 // word for it.
 
-#include "tests/process/trials/faults.hpp"
-#include "tests/process/trials/judgement.hpp"
-#include "tests/process/trials/load.hpp"
-#include "tests/process/trials/trial_options.hpp"
-#include "tests/process/trials/world.hpp"
+#include "tests/process/harness/faults.hpp"
+#include "tests/process/harness/judgement.hpp"
+#include "tests/process/harness/load.hpp"
+#include "tests/process/harness/trial_options.hpp"
+#include "tests/process/harness/world.hpp"
 #include "tests/support/skip.hpp"
 
 #include <chrono>

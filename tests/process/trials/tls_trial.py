@@ -20,8 +20,8 @@ import sys
 import tempfile
 import threading
 
-from clocked_cluster import PATIENCE, SKIPPED, eventually
-from secure_cluster import HOST, Load, SecureCluster, enter_namespace
+from harness.clocked_cluster import PATIENCE, SKIPPED, eventually
+from harness.secure_cluster import HOST, Load, SecureCluster, enter_namespace
 
 # A text in the tasks' data that must not appear in the captured packets.
 MARK = "plaintextofatask"
@@ -223,9 +223,12 @@ def check_revocation(cluster):
     cluster.await_health()
 
 
-def restore(cluster, source):
+def restore(cluster, source, forgets=False):
+    """Restores on manager a. If that *forgets* its revocations, it must learn them from the other nodes."""
     for name in "abc":
         cluster.nodes[name].kill()
+    if forgets:
+        (cluster.folder / "a.tls/revoked").unlink()
     shutil.rmtree(cluster.folder / "left", ignore_errors=True)
     (cluster.folder / "a").rename(cluster.folder / "left")
     for name in "bc":
@@ -234,18 +237,20 @@ def restore(cluster, source):
     for name in "abc":
         cluster.nodes[name].start()
     cluster.ask("run", "--wait", "--patience=30s", "--node", "w", "--", "true", client="ann")
-    assert cluster.rows("tls", "list")["bob"]["isRevoked"]
-    cluster.refuses("client bob is revoked", "nodes", client="bob")
+    eventually(lambda: cluster.rows("tls", "list")["bob"].get("isRevoked"), "the revocation of bob")
+    assert "t" not in cluster.rows("token", "list")
+    eventually(lambda: "client bob is revoked" in cluster.run("nodes", client="bob").stderr, "a refuses bob")
 
 
 def check_restore(cluster):
     """Credentials and revocations outlast a lost majority, and the restore of an older backup."""
     cluster.ask("backup", cluster.folder / "backup", client="eve")
     assert b"PRIVATE KEY" not in (cluster.folder / "backup").read_bytes()
+    cluster.ask("token", "revoke", "t")
     cluster.ask("tls", "revoke", "bob")
     eventually(lambda: all(b"bob" in (cluster.folder / f"{x}.tls/revoked").read_bytes() for x in "abc"), "all know it")
     restore(cluster, "left")
-    restore(cluster, "backup")
+    restore(cluster, "backup", forgets=True)
 
 
 def run_secure(binary, folder, _):

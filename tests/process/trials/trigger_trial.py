@@ -16,11 +16,10 @@ import random
 import sys
 import time
 
-import clocked_cluster
-import trigger_judgement as judgement
-from clocked_cluster import eventually
-from seeds import first_seed
-from trigger_judgement import Stretch, Trigger
+from harness import clocked_cluster, trigger_judgement as judgement
+from harness.clocked_cluster import eventually
+from harness.seeds import first_seed
+from harness.trigger_judgement import Stretch, Trigger
 
 HOUR = 3600
 

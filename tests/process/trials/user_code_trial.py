@@ -7,10 +7,10 @@ import concurrent.futures
 import json
 import urllib.error
 
-import side_by_side
-from clocked_cluster import eventually
-from secure_cluster import SecureCluster
-from service_cluster import ServiceCluster
+from harness import side_by_side
+from harness.clocked_cluster import eventually
+from harness.secure_cluster import SecureCluster
+from harness.service_cluster import ServiceCluster
 
 
 def submit(x, kind, text, attempts=1, **more):

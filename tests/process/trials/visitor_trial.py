@@ -16,10 +16,10 @@ import threading
 import time
 import zlib
 
-from clocked_cluster import eventually
-from visited_site import PLACES, visit
+from harness.clocked_cluster import eventually
+from harness.visited_site import PLACES, visit
 
-COMMAND = f"command = /usr/bin/python3 {pathlib.Path(__file__).resolve().parent}/mirror_app.py\n"
+COMMAND = f"command = /usr/bin/python3 {pathlib.Path(__file__).resolve().parent}/harness/mirror_app.py\n"
 MIB = 1 << 20
 BLOCK = bytes(range(256)) * (MIB // 256)
 # The Host header of a public service, with odd case and a trailing dot.

@@ -7,6 +7,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <array>
 #include <set>
 #include <string>
 
@@ -57,7 +58,8 @@ CAF_TEST(each role may send these requests and no others) {
               "fire",           "emit",           "start_flow",
               "store_files",    "folder",         "regenerate_task",
               "remove_outputs", "change",         "checkpoint",
-              "attach",         "attach_service", "remove_environment"});
+              "attach",         "attach_service", "remove_environment",
+              "find_work"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust", "limits",
@@ -85,14 +87,29 @@ CAF_TEST(a client cannot speak for a node or for somebody else) {
   CAF_CHECK(!admit_request(admin, x));
 }
 
-CAF_TEST(a viewer does not see the environment of a service) {
-  proto::Reply x;
-  auto& spec = *x.mutable_services()->add_services()->mutable_spec();
-  (*spec.mutable_environment())["PASSWORD"] = "x";
-  censor_reply(client_with(proto::OPERATOR), x);
-  CAF_CHECK(x.services().services(0).spec().environment_size() == 1);
-  censor_reply(client_with(proto::VIEWER), x);
-  CAF_CHECK(x.services().services(0).spec().environment_size() == 0);
+CAF_TEST(a viewer sees the names of variables but not their values) {
+  proto::TaskSpec task;
+  (*task.mutable_exec()->mutable_env())["SLURM_JWT"] = "hunter2";
+  proto::ServiceSpec service;
+  (*service.mutable_environment())["SLURM_JWT"] = "hunter2";
+  std::array<proto::Reply, 5> replies;
+  *replies[0].mutable_list()->add_tasks()->mutable_spec() = task;
+  auto& run = *replies[1].mutable_explain()->mutable_task()->mutable_spec();
+  *run.mutable_flow()->add_flows()->add_jobs()->mutable_task() = task;
+  auto& trigger = *replies[2].mutable_triggers()->add_triggers();
+  *trigger.mutable_definition()->mutable_trigger()->mutable_task() = task;
+  *replies[3].mutable_services()->add_services()->mutable_spec() = service;
+  auto& row = *replies[4].mutable_services()->add_services();
+  *row.mutable_deploy()->mutable_good()->mutable_spec() = service;
+  for (auto& x : replies) {
+    auto has = [&](const char* text) {
+      return x.SerializeAsString().find(text) != std::string::npos;
+    };
+    censor_reply(proto::OPERATOR, x);
+    CAF_CHECK(has("hunter2"));
+    censor_reply(proto::VIEWER, x);
+    CAF_CHECK(has("SLURM_JWT") && !has("hunter2"));
+  }
 }
 
 CAF_TEST(an identity has one spelling) {

@@ -3,6 +3,7 @@
 
 #include "runtime/dispatch/dispatcher.hpp"
 
+#include "runtime/spec/label_rules.hpp"
 #include "tests/runtime/dispatch/dispatcher_fixture.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -77,14 +78,13 @@ CAF_TEST(a full store holds back only tasks with outputs) {
   CAF_CHECK_EQUAL(aut.pick_all(queue, 10).size(), 1u);
 }
 
-CAF_TEST(a script waits for a worker that runs scripts) {
-  aut.offer({"old", 1}, exec, {}, slot_offer{5});
-  aut.define_class(2, "exec", {std::string{runs_scripts_label}});
+CAF_TEST(a script waits for a worker node) {
+  aut.offer({"client", 1}, exec, {}, slot_offer{5});
+  aut.define_class(2, "exec", {std::string{needs_node_label}});
   add(1, 2, 1);
   CAF_CHECK(aut.pick_all(queue, 10).empty());
-  CAF_CHECK(to_string(aut.explain(2)).find("runs scripts")
-            != std::string::npos);
-  aut.offer({"new", 1}, exec, {std::string{runs_scripts_label}}, slot_offer{1});
+  CAF_CHECK(to_string(aut.explain(2)).contains("need a worker node"));
+  aut.offer(n1, exec, {std::string{needs_node_label}}, slot_offer{1});
   CAF_CHECK(aut.pick_all(queue, 10).size() == 1);
 }
 
@@ -274,6 +274,98 @@ CAF_TEST(room that another shard makes is not kept for a larger task) {
   aut.hear(other.demand(queue));
   aut.offer(n1, exec, {}, slot_offer{8}.less(4));
   CAF_CHECK_EQUAL(aut.pick_all(queue, 9).size(), 1u);
+}
+
+CAF_TEST(a victim does not return while a gang waits for the next one) {
+  aut.define_class(2, "exec", {}, 1, {}, 2);
+  std::vector<movable> running;
+  for (auto& x : {n1, n2}) {
+    aut.offer(x, exec, {}, slot_offer{1}.less(1));
+    aut.hear_holdings(x, {{1, 1}});
+    running.push_back({.key = {{1, 1, ++sequence}, 1}, .worker = x, .size = 1});
+  }
+  add(1, 2, 1, 9);
+  CAF_CHECK(aut.make_room(queue, {running[0]}).empty());
+  CAF_CHECK_EQUAL(aut.make_room(queue, running).size(), 2u);
+  // This task could pass a mere reservation.
+  queue.traits[sequence + 1].limit = std::chrono::seconds{1};
+  add(1, 1, 1);
+  aut.offer(n1, exec, {}, slot_offer{1});
+  running[1].is_leaving = true;
+  for (auto i = 0; i < 9; ++i) {
+    aut.set_time(std::chrono::seconds{i});
+    CAF_CHECK(aut.pick_all(queue, 9).empty());
+    CAF_CHECK(aut.make_room(queue, {running[1]}).empty());
+  }
+  aut.offer(n2, exec, {}, slot_offer{1});
+  auto picks = aut.pick_all(queue, 9);
+  CAF_REQUIRE(picks.size() == 1);
+  CAF_CHECK(picks[0].task_class == 2);
+}
+
+CAF_TEST(a gang preempts for another shard and only on workers that it can use) {
+  dispatcher other;
+  for (auto* x : {&aut, &other}) {
+    x->offer(n1, exec, {}, slot_offer{1}.less(1));
+    x->offer(n2, exec, {}, slot_offer{1});
+    x->offer(n3, exec, {std::string{loopback_label}}, slot_offer{1});
+    x->hear_holdings(n1, {{1, 1}});
+  }
+  aut.define_class(2, "exec", {}, 1, {}, 2);
+  add(2, 2, 1);
+  other.hear(aut.demand(queue));
+  movable victim{.key = {{1, 1, 1}, 1}, .worker = n1, .size = 1};
+  CAF_CHECK_EQUAL(other.make_room(queue, {victim}).size(), 1u);
+  aut.hear(other.demand(queue));
+  // Only the worker that the gang cannot use is left for other tasks.
+  add(3, 1, 2);
+  queue.traits[sequence].limit = std::chrono::seconds{1};
+  auto picks = aut.pick_all(queue, 9);
+  CAF_REQUIRE(picks.size() == 1);
+  CAF_CHECK(picks[0].worker == n3);
+  slot_offer failing{1};
+  failing.free = 0;
+  other.offer(n2, exec, {}, failing);
+  CAF_CHECK(other.make_room(queue, {victim}).empty());
+}
+
+CAF_TEST(a gang does not count on the idle worker that a larger one reserves) {
+  aut.offer(n1, exec, {}, slot_offer{1});
+  for (auto& x : {n2, n3})
+    aut.offer(x, exec, {}, slot_offer{1}.less(1));
+  for (auto nodes : {3u, 2u}) {
+    aut.define_class(nodes, "exec", {}, 1, {}, nodes);
+    add(1, nodes, 1, 9);
+  }
+  CAF_CHECK(aut.pick_all(queue, 9).empty());
+  std::vector<movable> running{
+    {.key = {{1, 1, 8}, 1}, .worker = n2, .size = 1}};
+  CAF_CHECK(aut.make_room(queue, running).empty());
+  running.push_back({.key = {{1, 1, 9}, 1}, .worker = n3, .size = 1});
+  CAF_CHECK_EQUAL(aut.make_room(queue, running).size(), 2u);
+}
+
+CAF_TEST(a free slot beside another rank is no capacity for a gang) {
+  aut.define_class(2, "exec", {}, 1, {}, 2);
+  aut.offer(n1, exec, {}, slot_offer{2}.less(1));
+  const restart_need gang{2, {"n1", "n2"}};
+  CAF_CHECK((aut.rooms_for({gang, {1}}, {"n2"}) == std::vector{false, true}));
+  aut.offer(n3, exec, {std::string{loopback_label}}, slot_offer{1});
+  CAF_CHECK(!aut.rooms_for({gang}, {"n2"}).at(0));
+  aut.offer(n1, exec, {}, slot_offer{1}.less(1));
+  aut.offer(n3, exec, {}, slot_offer{1});
+  CAF_CHECK((aut.rooms_for({gang, {1}}, {"n2"}) == std::vector{true, false}));
+  CAF_CHECK(!aut.rooms_for({gang}, {"n1", "n2"}).at(0));
+}
+
+CAF_TEST(a gang returns to the nodes that have its work) {
+  aut.define_class(2, "exec", {}, 1, {}, 2);
+  for (auto& x : {n1, n2, n3})
+    aut.offer(x, exec, {}, slot_offer{1});
+  add(1, 2, 1);
+  queue.work[sequence] = {"n3", "n1"};
+  auto pick = aut.pick_all(queue, 9).at(0);
+  CAF_CHECK(pick.worker == n3 && pick.others == std::vector{n1});
 }
 
 CAF_TEST(room below a cap is kept for a large task but not for good) {

@@ -61,6 +61,10 @@ public:
     return failures[id.sequence];
   }
 
+  std::vector<std::string> nodes_with_work(const task_id& id) override {
+    return work[id.sequence];
+  }
+
   std::vector<uint64_t> files_of(const task_id& id) override {
     return files[id.sequence];
   }
@@ -74,6 +78,9 @@ public:
 
   /// Nodes on which tasks have failed, by sequence number.
   std::map<uint64_t, std::vector<std::string>> failures;
+
+  /// Nodes that have the unsaved work of gangs, by sequence number.
+  std::map<uint64_t, std::vector<std::string>> work;
 
   /// Number of leased tasks by product and pool.
   std::map<std::pair<uint32_t, std::string>, uint32_t> leased;

@@ -95,8 +95,8 @@ CAF_TEST(every use of the date needs the zone) {
   *run.mutable_flow() = flow_with_words({"{{run}}", "{{{{date}}"});
   CAF_CHECK(!needs_zone(run));
   auto& inner = *run.add_flows() = flow_with_words({"{{ date - 1d }}"});
-  CAF_CHECK(needs_zone(run) && has_date_arithmetic(inner));
+  CAF_CHECK(needs_zone(run));
   inner = flow_with_words({});
   inner.mutable_jobs(0)->mutable_task()->mutable_exec()->set_script("true");
-  CAF_CHECK(needs_zone(run) && !has_date_arithmetic(inner));
+  CAF_CHECK(needs_zone(run));
 }

@@ -300,4 +300,22 @@ CAF_TEST(people are told why) {
   CAF_CHECK_EQUAL(lines[1], "It gets one attempt as a trial.");
 }
 
+CAF_TEST(a gang that needs all nodes blames none of them) {
+  for (auto nodes : {able.size(), able.size() - 1}) {
+    for (auto i = 0; i < 5; ++i) {
+      succeed("n0");
+      aut.failed({"n1",
+                  {1, 1, ++last_task},
+                  100ms,
+                  "exit code 127",
+                  able,
+                  [this](auto& name) { return running[name]; },
+                  nodes},
+                 now);
+    }
+    aut.update(now);
+    CAF_CHECK_EQUAL(aut.contains("n1"), nodes < able.size());
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -3,6 +3,7 @@
 
 #include "runtime/lease/lease_book.hpp"
 
+#include "runtime/lease/lease_rules.hpp"
 #include "runtime/lease/live_task.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -78,39 +79,23 @@ CAF_TEST(a command that is idle for an hour gets a notice) {
   CAF_CHECK(out.concerns().at(0).text().starts_with("task 1.1.1 has used no"));
 }
 
-CAF_TEST(the attempt clock counts running time and warns once) {
-  const clocks limits{.attempt = 5s, .warn_after = 3s, .warn_signal = "USR1"};
-  aut.grant(a, n1, limits, 0ms, now);
+CAF_TEST(the attempt clock of a client counts running time) {
+  n1.node = client_node("c");
+  aut.grant(a, n1, {.attempt = 5s}, 0ms, now);
   aut.started(a, 0, now);
-  CAF_CHECK(pass_reporting(8s).empty()); // It fetches its inputs.
+  CAF_CHECK(pass_reporting(8s).empty());
   aut.running(a, 1s, now);
   aut.running(a, 0s, now);
-  CAF_CHECK(pass_reporting(1'900ms).empty());
-  CAF_CHECK(pass_reporting(2s)
-            == (expiries{{a, n1, proto::ATTEMPT_TIMEOUT, false, true}}));
+  CAF_CHECK(pass_reporting(3'900ms).empty());
   CAF_CHECK(pass_reporting(100ms)
             == (expiries{{a, n1, proto::ATTEMPT_TIMEOUT, false}}));
 }
 
-CAF_TEST(a longer attempt timeout brings another warning) {
-  clocks limits{.attempt = 2s, .warn_after = 1s, .warn_signal = "USR1"};
-  aut.grant(a, n1, limits, 0ms, now);
-  aut.started(a, 0, now);
-  aut.running(a, 0s, now);
-  CAF_CHECK(pass_reporting(1'500ms).size() == 1);
-  limits.attempt = 9s;
-  limits.warn_after = 8s;
-  aut.change_limits(a, limits, 0ms, now);
-  CAF_CHECK(pass_reporting(6s).empty());
-  CAF_CHECK(pass_reporting(1s).at(0).is_warning);
-}
-
-CAF_TEST(a delegated attempt clock returns with an older worker) {
+CAF_TEST(a node enforces the attempt clock itself) {
   aut.grant(a, n1, {.attempt = 2s}, 0ms, now);
-  aut.running(a, 0s, now, true);
+  aut.running(a, 0s, now);
+  CAF_CHECK(aut.time_left(a, now) == 2s);
   CAF_CHECK(pass_reporting(5s).empty());
-  aut.running(a, 5s, now, false);
-  CAF_CHECK(pass_reporting(100ms).size() == 1);
 }
 
 CAF_TEST(silence ends a lease once) {

@@ -63,8 +63,17 @@ constexpr rights_row rights_rows[] = {
   {"submit", op, reach::products, R"({"specs": ["SPEC"]})"},
   {"store_files", op, reach::products, R"({"uploader": {"product": "PRODUCT"}})"},
   {"start_flow", op, reach::products, R"({"name": "PRODUCT/f"})"},
+  {"find_work", op, reach::products, R"({"product": "PRODUCT"})"},
+  {"find_work", op, reach::nothing, R"({"product": "PRODUCT", "owner": "somebody"})"},
+  {"start_flow", op, reach::products, R"({"name": "vision/f", "flow": {"name": "PRODUCT/f"}})"},
+  {"start_flow", op, reach::products, R"({"flow": {"name": "vision/f", "jobs": [{"flow": "PRODUCT/g"}]}})"},
+  {"start_flow", op, reach::products, R"({"replaced": {}, "flow": {"name": "vision/f", "jobs": [{"task": {"split": {"storedItems": "TREE"}}}]}})"},
+  {"start_flow", op, reach::nothing, R"({"flow": {"name": "vision/f", "jobs": [{"task": {"exec": {"files": {"inputs": [{"jobId": "TASK"}]}}}}]}})"},
   {"fire", op, reach::products, R"({"name": "PRODUCT/t"})"},
   {"change_flows", op, reach::products, R"({"change": {"put": [{"name": "PRODUCT/f"}]}})"},
+  {"change_flows", op, reach::products, R"({"change": {"put": [{"name": "vision/f", "jobs": [{"task": {"split": {"storedItems": "TREE"}}}]}]}})"},
+  {"change_flows", op, reach::products, R"({"change": {"put": [{"name": "vision/f", "jobs": [{"task": {"exec": {"files": {"inputs": [{"isRow": true, "tree": "TREE"}]}}}}]}]}})"},
+  {"change_flows", op, reach::products, R"({"change": {"put": [{"name": "vision/f", "jobs": [{"task": {"exec": {"files": {"inputs": [{"isEach": true, "job": "a", "tree": "TREE"}]}}}}]}]}})"},
   {"change_flows", op, reach::products, R"({"change": {"putTriggers": [{"name": "vision/t", "flow": "PRODUCT/f"}]}})"},
   {"change_flows", op, reach::nothing, R"({"change": {"putTriggers": [{"name": "vision/t", "schedule": {"where": "every-node"}}]}})"},
   {"service", op, reach::products, R"({"apply": {"form": "PROCESS_SERVICE", "files": {"inputs": [{"tree": "TREE"}]}}})"},
@@ -97,7 +106,7 @@ constexpr rights_row rights_rows[] = {
   {"journal", node}, {"vitals", node}, {"ended", node}, {"follow", node}, {"mirror", node},
   {"check_in", node}, {"sweep_files", node}, {"file_marks", node}, {"attach_files", node},
   {"found_files", node}, {"demand", node}, {"invited", node}, {"chunks", node},
-  {"check_change", node}, {"check_token", node},
+  {"check_change", node}, {"check_token", node}, {"match_inputs", node},
 };
 // clang-format on
 

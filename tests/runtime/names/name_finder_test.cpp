@@ -27,10 +27,10 @@ struct fixture : test::scripted_cluster {
   proto::Reply serve(const proto::Request& x) {
     proto::Reply out;
     if (x.has_resolve()) {
-      name_finder finder{x};
-      while (!finder.answer())
+      auto finder = resolve_names(x);
+      while (!finder.is_done())
         finder.on_reply(serve(finder.next()));
-      return finder.answer().value_or(out);
+      return finder.answer();
     }
     if (!x.list().flow().empty())
       return refusal(ec::forbidden, "not your product");
@@ -38,7 +38,8 @@ struct fixture : test::scripted_cluster {
       return answer(x);
     auto& states = x.list().states();
     for (uint64_t n = 9; n > 0; --n)
-      if (states.empty() || std::ranges::count(states, task(n).state()) > 0)
+      if (task(n).name() == x.list().name()
+          && (states.empty() || std::ranges::contains(states, task(n).state())))
         *out.mutable_list()->add_tasks() = task(n);
     return out;
   }

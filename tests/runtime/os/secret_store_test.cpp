@@ -63,6 +63,16 @@ CAF_TEST(only files with the names of variables are secrets) {
             != std::string::npos);
 }
 
+CAF_TEST(private values are masked only for their own task) {
+  write("A", "abcdef");
+  auto node = open();
+  auto task = secret_store::with_values(node, {"defghi", "on"});
+  write("A", "uvwxyz");
+  CAF_CHECK(node->hand_out("A"));
+  CAF_CHECK(masked(*task, "on abcdefghi uvwxyz") == "on ********* ******");
+  CAF_CHECK(masked(*node, "defghi") == "defghi");
+}
+
 CAF_TEST(present and former and overlapping texts are masked) {
   write("A", "abcdef");
   write("B", "defghi");
@@ -78,6 +88,10 @@ CAF_TEST(present and former and overlapping texts are masked) {
   event.mutable_news()->mutable_progress()->add_stages()->set_name("abcdef");
   store->mask(event);
   CAF_CHECK(event.news().progress().stages(0).name() == "******");
+  event.mutable_exited()->add_left_behind(make_task_token("1.1.1"));
+  store->mask(event);
+  CAF_CHECK(event.exited().left_behind(0).find_first_not_of('*')
+            == std::string::npos);
 }
 
 CAF_TEST(what a command has got stays masked after a change and a restart) {

@@ -6,6 +6,7 @@
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/request/task_path.hpp"
 #include "runtime/task/task_id.hpp"
 
 #include <algorithm>
@@ -13,6 +14,7 @@
 #include <map>
 #include <string>
 #include <utility>
+#include <vector>
 
 namespace coppice::test {
 
@@ -27,6 +29,9 @@ public:
     size_t kept = 0;
     /// Whether the node that has the full output is connected.
     bool is_reachable = true;
+    /// See `LogReply`.
+    uint32_t first_attempt = 0;
+    std::vector<uint64_t> bounds{};
   };
 
   static std::string id_of(uint64_t n) {
@@ -46,6 +51,7 @@ public:
     auto [at, is_new] = tasks_.try_emplace(n);
     if (is_new) {
       at->second.set_id(id_of(n));
+      at->second.set_product("p");
       at->second.set_state(proto::WAITING);
     }
     return at->second;
@@ -72,6 +78,16 @@ public:
     task(n).set_piece(piece);
   }
 
+  /// Ends task *n* with the work of the latest attempt of task *origin*.
+  void reuse(uint64_t n, uint64_t origin) {
+    auto& x = task(n);
+    x.set_attempt(x.attempt() + 1);
+    x.add_attempts()->set_number(x.attempt());
+    end(n, proto::SUCCEEDED, proto::REUSED);
+    x.set_reused_from(id_of(origin));
+    x.set_reused_attempt(task(origin).attempt());
+  }
+
   /// Starts the next attempt of task *n*, with *text* as its output.
   written& start(uint64_t n, std::string text = {}) {
     auto& x = task(n);
@@ -80,6 +96,8 @@ public:
     auto& attempt = *x.add_attempts();
     attempt.set_number(x.attempt());
     attempt.set_node("w");
+    attempt.set_started_ms(1);
+    attempt.set_resumed_bytes(-1);
     return outputs_[{n, x.attempt()}] = {std::move(text)};
   }
 
@@ -111,6 +129,8 @@ public:
         *item.mutable_task() = found->second;
       else
         *item.mutable_error() = refusal(ec::not_found, "no task " + id).error();
+      if (item.has_task() && !x.get().full())
+        item.mutable_task()->clear_attempts();
     }
     return out;
   }
@@ -127,7 +147,8 @@ private:
 
   void list(const proto::ListRequest& x, proto::ListReply& out) {
     for (auto& [n, part] : tasks_) {
-      if (part.parent() != x.of() || n <= number_of(x.after()))
+      if (part.parent() != x.of() || n <= number_of(x.after())
+          || (!x.piece().empty() && x.piece() != name_of_piece(part)))
         continue;
       if (static_cast<uint32_t>(out.tasks_size()) == page_limit(x))
         return out.set_next(out.tasks().rbegin()->id());
@@ -142,7 +163,11 @@ private:
     auto found = outputs_.find({n, number});
     if (found == outputs_.end())
       return refusal(ec::not_found, "no output");
-    auto& [text, kept, is_reachable] = found->second;
+    auto& attempts = task(n).attempts();
+    auto attempt = std::ranges::find(attempts, number, &proto::Attempt::number);
+    if (attempt == attempts.end())
+      return refusal(ec::not_found, "no such attempt");
+    auto& [text, kept, is_reachable, first_attempt, bounds] = found->second;
     if (!is_reachable && kept == 0)
       return refusal(ec::unreachable, "w is not connected");
     auto first = is_reachable ? 0 : text.size() - kept;
@@ -155,8 +180,11 @@ private:
     log.set_left_out(from - std::min<size_t>(from, x.offset()));
     log.set_size(text.size());
     log.set_is_kept_end(!is_reachable);
-    auto& attempt = task(n).attempts(static_cast<int>(number) - 1);
-    log.set_complete(attempt.ended_ms() != 0 && log.next() == text.size());
+    log.set_first_attempt(first_attempt);
+    if (x.wants_streams() && is_reachable)
+      log.mutable_streams()->mutable_bounds()->Add(bounds.begin(),
+                                                   bounds.end());
+    log.set_complete(attempt->ended_ms() != 0 && log.next() == text.size());
     bytes_read += log.data().size();
     return out;
   }

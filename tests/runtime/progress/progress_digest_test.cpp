@@ -56,11 +56,9 @@ CAF_TEST(a result that cannot be kept replaces the one before it) {
   }
 }
 
-CAF_TEST(older nodes understand the first line of every result) {
-  using lines = std::vector<std::string>;
-  CAF_CHECK(result_protocol_lines("a\\n") == lines{"result a\\n"});
-  lines both{"result a  \\", "result-lines a\\r\\n\\\\"};
-  CAF_CHECK(result_protocol_lines("a\r\n\\") == both);
+CAF_TEST(only a result with line breaks is escaped) {
+  CAF_CHECK(result_protocol_line("a\\n") == "result a\\n");
+  CAF_CHECK(result_protocol_line("a\r\n\\") == "result-lines a\\r\\n\\\\");
 }
 
 CAF_TEST(a summary has all that was said even after an exec) {

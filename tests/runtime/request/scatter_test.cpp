@@ -168,10 +168,6 @@ CAF_TEST(pages become one with the newest first) {
   CAF_CHECK(ids(part) == texts({"2.1.2", "1.1.9"}));
   CAF_CHECK_EQUAL(part.list().next(), "1.1.9");
   CAF_CHECK_EQUAL(part.list().next_ms(), 8);
-  // A shard of an earlier version does not know this order.
-  CAF_CHECK(!merge_lists({newest({}), page({"1.1.1"})}, 10, true)
-               .list()
-               .newest_first());
 }
 
 CAF_TEST(runs of a trigger are ordered by when they were due) {
@@ -313,7 +309,4 @@ CAF_TEST(pages of keys end where the first one ends) {
   CAF_CHECK(merged.SerializeAsString()
             == keyed("abc", "e").SerializeAsString());
   CAF_CHECK(merge_keyed_runs({}).list().has_keyed());
-  proto::Reply older;
-  older.mutable_list();
-  CAF_CHECK(!merge_keyed_runs({keyed("a", ""), older}).list().has_keyed());
 }

@@ -3,6 +3,7 @@
 
 #include "runtime/request/task_path.hpp"
 
+#include "runtime/names/name_finder.hpp"
 #include "runtime/names/named_request.hpp"
 #include "tests/runtime/output/scripted_cluster.hpp"
 
@@ -34,10 +35,10 @@ struct fixture : test::scripted_cluster {
   /// message.
   void expect_found(const std::string& path, const std::string& wanted) {
     questions = 0;
-    path_finder finder{{path}};
+    auto finder = find_paths({path});
     while (!finder.is_done())
       finder.on_reply(answer(finder.next()));
-    auto& id = finder.found().front();
+    auto& id = finder.answer().front();
     auto got = id ? id.value() : id.error().message;
     CAF_CHECK_EQUAL(got, wanted);
   }
@@ -45,11 +46,13 @@ struct fixture : test::scripted_cluster {
   proto::Reply ask(const proto::Request& x) {
     CAF_REQUIRE(has_task_names(x));
     named_request request{x};
-    // Like an older manager, the cluster does not resolve names.
-    request.on_reply(refusal(ec::protocol_violation, "unknown request"));
-    for (;;)
-      if (auto reply = request.on_reply(answer(request.next())))
-        return *reply;
+    auto manager = resolve_names(request.next());
+    while (!manager.is_done())
+      manager.on_reply(answer(manager.next()));
+    auto reply = request.on_reply(manager.answer());
+    if (!reply)
+      reply = request.on_reply(answer(request.next()));
+    return reply.value_or(proto::Reply{});
   }
 };
 
@@ -74,11 +77,45 @@ CAF_TEST(a wrong path says which part is wrong) {
                "the run 1.1.1 has no job 'pots'; did you mean 'post'?");
   expect_found("1.1.1/fetch/0", "task 1.1.1/fetch is not split into pieces");
   expect_found("1.1.1/post/0", "job 1.1.1/post has not started");
-  expect_found("1.1.5/a", "task 1.1.5 is not a run of a flow");
+  expect_found("1.1.2/a", "task 1.1.2 is not a run of a flow");
+  task(8).clear_product();
+  expect_found("1.1.8/a", "task 1.1.8 is in another product");
+  expect_found("1.1.5/a", "job 1.1.5 has no piece 'a'; its pieces have "
+                          "numbers, counted from 0");
   expect_found("1.1.5/9000001", "piece 9000001 of 1.1.5 has not started");
   for (std::string n : {"10000000", "4294967296"})
     expect_found("1.1.5/" + n, "job 1.1.5 has no piece " + n
                                  + "; it has 10000000, counted from 0");
+}
+
+CAF_TEST(a name replaces the number of a piece) {
+  add_parts(4, 20, 3, false);
+  task(4).mutable_pieces()->set_undecided(1);
+  add_piece(4, 20, 0);
+  task(20).set_piece_name("2");
+  add_piece(4, 22, 2);
+  task(22).set_piece_name("Köln");
+  CAF_CHECK(check_task_path("1.1.1/post/Köln"));
+  expect_found("1.1.1/post/Köln", "1.1.22");
+  expect_found("1.1.1/post/2", "1.1.20");
+  expect_found("1.1.4/0", "job 1.1.4 has no piece '0' yet; 1 of its pieces "
+                          "has not had a turn");
+  task(4).mutable_pieces()->set_undecided(0);
+  expect_found("1.1.4/0", "job 1.1.4 has no piece '0'; 'coppice tasks --of "
+                          "1.1.4' lists its pieces");
+}
+
+CAF_TEST(a request may wait for a piece until its job has ended) {
+  proto::Request x;
+  x.mutable_get()->add_ids("1.1.1/post/3");
+  CAF_CHECK(ask(x).get().items(0).has_error());
+  x.mutable_get()->set_wait_ms(1);
+  auto item = ask(x).get().items(0);
+  CAF_CHECK(!item.has_error() && item.task().state() == proto::WAITING);
+  CAF_CHECK_EQUAL(item.task().id(), "1.1.1/post/3");
+  task(4).set_state(proto::SKIPPED);
+  item = ask(x).get().items(0);
+  CAF_CHECK_EQUAL(item.error().message(), "job 1.1.1/post never ran");
 }
 
 CAF_TEST(a job is found on a later page) {

@@ -23,6 +23,7 @@ struct placing_fixture {
 
   void make_planner() {
     planner.emplace(limits, service_retry_limits{}, now);
+    planner->knows_data = true;
   }
 
   // -- nodes ------------------------------------------------------------------
@@ -76,9 +77,7 @@ struct placing_fixture {
     x.set_incarnation(alive.at(node));
     x.set_known(version);
     x.mutable_faults()->Add(faults[node].begin(), faults[node].end());
-    x.set_knows_deploys(room.has_value());
-    if (room)
-      *x.mutable_room() = *room;
+    *x.mutable_room() = room;
     for (auto& row : rows)
       for (auto& place : row.places()) {
         if (place.node() != node
@@ -89,6 +88,8 @@ struct placing_fixture {
         out.set_instance(place.instance());
         out.set_epoch(place.epoch());
         out.set_address(node + ":80");
+        if (auto found = data.find(node); found != data.end())
+          out.set_has_data(found->second);
         auto configured = reports.find(node);
         out.set_status(configured != reports.end() ? configured->second
                        : place.status() == proto::SERVICE_LEAVING
@@ -179,13 +180,15 @@ struct placing_fixture {
   std::map<std::string, proto::ServiceStatus> reports;
   std::map<std::string, std::vector<std::string>> labels;
   std::map<std::string, proto::NodeCard> cards;
+  /// Whether the instances on a node report that they have data.
+  std::map<std::string, bool> data;
   std::map<std::string, std::vector<proto::CodeFault>> faults;
   uint64_t version = 1;
   uint64_t list_version_counter = 0;
   /// How many commands the planner has proposed.
   int commands = 0;
-  /// The capacity that each node reports. Absent to simulate an older version.
-  std::optional<proto::Room> room;
+  /// The capacity that each node reports.
+  proto::Room room;
   /// Whether a restarted node still reports the instances of its previous
   /// incarnation.
   bool adopts = false;

@@ -12,8 +12,7 @@ namespace {
 
 struct fixture : test::placing_fixture {
   fixture() {
-    room.emplace().set_gpus(1);
-    planner->can_adopt = true;
+    room.set_gpus(1);
     enter("a");
     enter("b");
   }

@@ -40,16 +40,16 @@ struct fixture : test::placing_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(service_natives_tests, fixture)
 
-CAF_TEST(a service starts only where its class may be) {
+CAF_TEST(a service starts only where its class is) {
   cards["a"].set_service_classes(0, "other");
   enter("a");
   pass(6s);
   CAF_CHECK(node().empty());
   CAF_CHECK(progress_of(rows[0], rows.data()).state
             == deploy_progress::state_type::failed);
-  enter("older");
+  enter("b");
   settle();
-  CAF_CHECK(node() == "older");
+  CAF_CHECK(node() == "b");
 }
 
 CAF_TEST(a successor starts only once the fatal request is known) {

@@ -49,14 +49,14 @@ CAF_TEST(only nodes with its labels and that ask are given a service) {
   CAF_CHECK(place().why().empty());
 }
 
-CAF_TEST(what was on a node that is down or left goes elsewhere at once) {
+CAF_TEST(what was on a node that is down or left goes elsewhere) {
   enter("a");
   enter("b");
   add("x");
   settle();
   auto epoch = place().epoch();
   end("a", node_state::down, down_cause::refused);
-  settle();
+  pass(3s); // A restart of the node might have adopted the instance.
   CAF_CHECK_EQUAL(node(), "b");
   CAF_CHECK(place().epoch() > epoch);
   enter("a", 2);
@@ -420,6 +420,7 @@ CAF_TEST(fewer instances are those with the lowest numbers) {
 }
 
 CAF_TEST(a removed service is stopped first and then its journal goes) {
+  cards["a"].add_service_classes("x");
   enter("a");
   auto& row = add("x");
   row.mutable_spec()->set_form(proto::NATIVE_SERVICE);

@@ -15,7 +15,7 @@ using shards = std::vector<uint32_t>;
 /// Shard 0 of three, after its introduction.
 struct fixture {
   fixture() {
-    aut.set_shards(3, 0, false);
+    aut.set_shards(3, 0);
     for (auto& x : aut.take_due(now)) {
       CAF_CHECK(x.is_first() && x.items().empty());
       aut.on_answer(x.to_shard(), true, now);
@@ -86,14 +86,6 @@ CAF_TEST(a new leader and a lost message get the demand again) {
   CAF_CHECK_EQUAL(deliver(), shards{1});
   now += demand_outbox::retry_delay;
   CAF_CHECK_EQUAL(deliver(), shards{2});
-}
-
-CAF_TEST(older managers get repetitions) {
-  aut.set_shards(3, 0, true);
-  for (auto i = 0; i < 3; ++i, now += 250ms) {
-    update({1});
-    CAF_CHECK_EQUAL(deliver(), both);
-  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

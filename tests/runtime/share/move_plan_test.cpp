@@ -13,11 +13,12 @@ using namespace coppice;
 
 namespace {
 
-/// One worker with preemptible attempts.
+/// Workers of the same size, with preemptible attempts.
 struct fixture {
+  /// Runs a task on the last worker.
   movable& run(uint32_t product, const resources& size = 1) {
     return attempts.emplace_back(
-      movable{{{product, 1, ++sequence}, 1}, worker, size});
+      movable{{{product, 1, ++sequence}, 1}, workers.back(), size});
   }
 
   /// Runs *n* tasks of *product*.
@@ -26,11 +27,16 @@ struct fixture {
       run(product);
   }
 
-  /// Returns the resources that no attempt uses.
-  resources idle() const {
+  void add_worker() {
+    workers.push_back({"w" + std::to_string(workers.size()), 1});
+  }
+
+  /// Returns the resources of a worker that no attempt uses.
+  resources idle(const worker_key& worker) const {
     auto out = total;
     for (auto& x : attempts)
-      out = out.less(x.size);
+      if (x.worker == worker)
+        out = out.less(x.size);
     return out;
   }
 
@@ -39,11 +45,18 @@ struct fixture {
     holdings held;
     for (auto& x : attempts)
       held[x.key.task.product] += x.size;
-    shares.set_capacity(total);
-    shares.report(worker, held);
-    return choose_preemptions({need}, attempts, shares, [this](auto, auto&) {
-      return std::optional{idle()};
-    });
+    shares.set_capacity(total * static_cast<uint32_t>(workers.size()));
+    shares.report(workers[0], held);
+    std::vector<std::vector<worker_capacity>> groups(1);
+    for (auto& x : workers)
+      groups[0].push_back({x, idle(x)});
+    return choose_preemptions({need}, attempts, shares,
+                              [&](auto&) { return groups; });
+  }
+
+  /// Returns a gang whose ranks take one slot each.
+  static unmet_demand gang(uint32_t product, uint32_t nodes, int priority = 0) {
+    return {product, 1, 1, priority, 1, false, "", nodes};
   }
 
   /// Returns the sequence numbers of the tasks that are preempted for *need*,
@@ -57,7 +70,7 @@ struct fixture {
   }
 
   resources total{4, 4'000, 1};
-  worker_key worker{"w", 1};
+  std::vector<worker_key> workers{worker_key{"w", 1}};
   share_book shares;
   std::vector<movable> attempts;
   uint64_t sequence = 0;
@@ -122,6 +135,47 @@ CAF_TEST(an idle Python process yields first but not to its own pool) {
   CAF_CHECK(moves({1, 1, 1, 0, 1, true, "a"}).empty());
 }
 
+CAF_TEST(a gang preempts only if all its ranks fit and no more than it needs) {
+  total = 1;
+  for (auto lost_work_ms : {9, 5, 0}) {
+    run(1).lost_work_ms = lost_work_ms;
+    add_worker();
+  }
+  attempts[2].priority = 7;
+  CAF_CHECK(moves(gang(1, 2, 5)) == "2");
+  CAF_CHECK(moves(gang(1, 3, 5)) == "21");
+  CAF_CHECK(moves(gang(1, 4, 5)).empty());
+  attempts[0].is_leaving = true;
+  CAF_CHECK(moves(gang(1, 3, 5)) == "2");
+}
+
+CAF_TEST(all ranks count towards the share of a gang) {
+  total = 2;
+  fill(1, 2);
+  add_worker();
+  fill(1, 2);
+  add_worker();
+  run(1);
+  run(2);
+  // 5 slots against 1 become 3 against 3, but not 2 against 4.
+  CAF_CHECK(moves(gang(2, 2)) == "13");
+  CAF_CHECK(moves(gang(2, 3)).empty());
+  attempts.back().key.task.product = 3;
+  CAF_CHECK(plan(gang(2, 3)).at(0).moves.size() == 3);
+}
+
+CAF_TEST(at a cap a gang preempts its own product on any worker) {
+  limits_by_product limits;
+  limits[1].set_max_slots(4);
+  shares.set_limits(limits);
+  fill(1, 4);
+  add_worker();
+  add_worker();
+  CAF_CHECK(moves(gang(1, 2)).empty());
+  CAF_CHECK(moves(gang(1, 2, 5)) == "12");
+  CAF_CHECK(moves(gang(1, 3, 5)) == "123");
+}
+
 CAF_TEST(tasks that never end stop moving each other) {
   total = {12, 12'000};
   for (auto seed : test::seeds(300)) {
@@ -150,7 +204,7 @@ CAF_TEST(tasks that never end stop moving each other) {
         waiting.push_back({key.task.product, 1, x->size, x->priority, 1, true});
         attempts.erase(x);
       }
-      CAF_REQUIRE(idle().covers(need.size));
+      CAF_REQUIRE(idle(workers[0]).covers(need.size));
       run(need.product, need.size).priority = need.priority;
       ++starts;
     }

@@ -4,10 +4,12 @@
 #include "runtime/spec/capabilities.hpp"
 
 #include "runtime/spec/label_rules.hpp"
-#include "runtime/spec/option_tables.hpp"
 
 #include <caf/test/unit_test.hpp>
 
+#include <google/protobuf/text_format.h>
+
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -19,20 +21,53 @@ using labels = std::vector<std::string>;
 
 } // namespace
 
-// These labels must not change: the tables store them, and older workers
-// announce them.
-CAF_TEST(a task asks only for the newest capability that it needs) {
+CAF_TEST(options that only nodes support need one label) {
+  for (auto* text :
+       {"exec {script: 'ls'}", "exec {resources {cpus: 2}}",
+        "exec {files {outputs: 'o'}}", "exec {files {resume: 'r'}}",
+        "exec {stop_signal: 'INT'}", "exec {continue_on: 3}", "exec {nodes: 2}",
+        "exec {private_env {key: 'A'}}", "timeouts {stop {seconds: 1}}",
+        "timeouts {attempt {seconds: 1}}",
+        "text: '{{item.a}}' split {stored_items: 'list'}"}) {
+    proto::TaskSpec x;
+    CAF_REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &x));
+    CAF_CHECK(capabilities_needed_by(x) == labels{"@runs=scripts"});
+  }
+}
+
+CAF_TEST(reuse and the files of single pieces need a worker that knows them) {
+  for (auto* text : {"reuse: true exec {script: 'ls'}",
+                     "exec {files {inputs {is_row: true}}}",
+                     "exec {files {inputs {is_each: true}}}"}) {
+    proto::TaskSpec x;
+    CAF_REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &x));
+    CAF_CHECK(capabilities_needed_by(x)
+              == (labels{"@runs=scripts", "@selects=inputs"}));
+  }
+}
+
+CAF_TEST(a gang of mpirun needs a worker that knows MPI unless it opts out) {
+  for (auto [text, is_mpi] :
+       {std::pair{"nodes: 2 mpi: true script: 'ls'", true},
+        {"nodes: 1 argv: 'mpirun'", true},
+        {"nodes: 2 argv: '/opt/bin/mpiexec'", true},
+        {"nodes: 2 argv: 'mpirun' mpi: false", false},
+        {"nodes: 2 argv: 'mpirun' script: 'ls'", false},
+        {"nodes: 2 argv: 'my-mpirun'", false},
+        {"argv: 'mpirun'", false}}) {
+    proto::TaskSpec x;
+    CAF_REQUIRE(
+      google::protobuf::TextFormat::ParseFromString(text, x.mutable_exec()));
+    CAF_CHECK_EQUAL(
+      std::ranges::contains(capabilities_needed_by(x), "@runs=mpi"), is_mpi);
+  }
+}
+
+CAF_TEST(preemption and tools and secrets have their own labels) {
   proto::TaskSpec x;
   auto& exec = *x.mutable_exec();
   CAF_CHECK(capabilities_needed_by(x).empty());
   exec.set_script("ls");
-  CAF_CHECK(capabilities_needed_by(x) == labels{"@runs=scripts"});
-  exec.mutable_resources()->set_cpus(2);
-  CAF_CHECK(capabilities_needed_by(x) == labels{"@books=resources"});
-  exec.mutable_files()->add_outputs("o");
-  CAF_CHECK(capabilities_needed_by(x) == labels{"@moves=files"});
-  exec.set_stop_signal("INT");
-  CAF_CHECK(capabilities_needed_by(x) == labels{"@resumes=files"});
   exec.set_preemptible(true);
   CAF_CHECK(capabilities_needed_by(x) == labels{"@preempts=commands"});
   exec.mutable_runs_in()->set_login("A");
@@ -42,11 +77,19 @@ CAF_TEST(a task asks only for the newest capability that it needs) {
                        "@secret=B"}));
 }
 
-CAF_TEST(each missing capability has its own message) {
-  for (auto& x : worker_capabilities()) {
-    CAF_CHECK(parse_class_rule(x.label) && !parse_label_rule(x.label));
-    CAF_CHECK(describe_missing_capability(x.label) == x.if_missing);
+CAF_TEST(nodes announce each label that stored classes may require) {
+  for (std::string_view x :
+       {"@runs=scripts", "@books=resources", "@moves=files", "@resumes=files",
+        "@preempts=commands", "@shares=inputs", "@continues=commands",
+        "@hides=variables", "@times=attempts", "@runs=ranks", "@fills=fields",
+        "@quotes=items", "@selects=inputs", "@runs=mpi"}) {
+    CAF_CHECK(std::ranges::contains(builtin_labels, x));
+    CAF_CHECK(parse_class_rule(x) && !parse_label_rule(x));
+    CAF_CHECK(describe_missing_capability(x).has_value());
   }
+}
+
+CAF_TEST(only a single missing label has a message) {
   CAF_CHECK(describe_missing_capability("@secret=A")
               .value_or("")
               .starts_with("no connected worker has the secret A;"));

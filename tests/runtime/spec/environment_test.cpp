@@ -34,14 +34,6 @@ CAF_TEST(an image without a host is on Docker Hub) {
   }
 }
 
-CAF_TEST(only new forms of a name need new nodes) {
-  proto::Environment x;
-  x.set_image("docker.io/library/ubuntu");
-  CAF_CHECK(!needs_format_25(x) && labels_for(x).size() == 1);
-  x.set_image("ubuntu");
-  CAF_CHECK(needs_format_25(x) && labels_for(x).size() == 2);
-}
-
 CAF_TEST(only indentation that breaks a script is doubted) {
   for (auto* x : {"  #!/bin/python3\n  print(1)", " cat <<END\n a\n END\n",
                   "cat <<-'E'\n  E\n"})

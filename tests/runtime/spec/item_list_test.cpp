@@ -3,6 +3,8 @@
 
 #include "runtime/spec/item_list.hpp"
 
+#include "runtime/text/user_text.hpp"
+
 #include <caf/test/unit_test.hpp>
 
 #include <string>
@@ -21,7 +23,8 @@ std::string joined_items(const proto::Split& x) {
 
 std::string items_of_file(const std::string& bytes) {
   proto::Split x;
-  return read_items(bytes, x) ? joined_items(x) : "refused";
+  auto text = read_user_text(bytes, "", nul_items::yes).value();
+  return read_items(text, x) ? joined_items(x) : "refused";
 }
 
 std::string items_of_job(const std::string& text) {
@@ -35,16 +38,19 @@ CAF_TEST(files and jobs read lists alike) {
   for (auto* read : {items_of_file, items_of_job}) {
     for (auto& x :
          {"a\nb"s, "a\r\n\r\nb\r\n"s, "a\rb\r"s, "\nb"s.insert(0, "\uFEFFa"),
-          "a\0b\0"s, "a\0b"s, "a\0b\0\n"s, "\uFEFFa\0b\0"s, "a\0\n\0b\0"s,
-          "\0a\0\r\0b"s, "\xFF\xFE"s + "a\0\0\0b\0"s})
+          "a\0b\0"s, "a\0b"s, "a\0b\0\n"s, "\uFEFFa\0b\0"s})
       CAF_CHECK_EQUAL(read(x), "a|b|");
     CAF_CHECK_EQUAL(read(" a\n \t\n\tb "), " a|\tb |");
     CAF_CHECK_EQUAL(read("a\nb\0c\n\0"s), "a\nb|c\n|");
     for (auto& x : {""s, "\r\n"s, "\0"s, "\uFEFF"s})
       CAF_CHECK_EQUAL(read(x), "");
-    for (auto& x : {"a\n\xFC"s, "aa\nb\0c\nd\n"s})
+    for (auto& x : {"a\n\xFC"s, "aa\nb\0c\nd\n"s, "a\0\n\0b\0"s, "\0a\0\r\0b"s})
       CAF_CHECK_EQUAL(read(x), "refused");
   }
+}
+
+CAF_TEST(a file with a byte order mark may have NUL items too) {
+  CAF_CHECK_EQUAL(items_of_file("\xFF\xFE"s + "a\0\0\0b\0"s), "a|b|");
 }
 
 CAF_TEST(a job is also split by a number) {

@@ -8,6 +8,8 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
+#include <chrono>
 #include <string>
 
 using namespace coppice;
@@ -48,6 +50,31 @@ CAF_TEST(each row names a field of the spec) {
   }
 }
 
+CAF_TEST(a row sets its field or appends to it) {
+  proto::TaskSpec x;
+  auto set = [&](std::string_view key, const field_value& value) {
+    auto all = option_fields();
+    std::ranges::find(all, key, &option_field::key)->set(x, value);
+  };
+  set("priority", -3);
+  set("retry_on", int64_t{proto::RETRY_NEVER});
+  set("timeout", std::chrono::milliseconds{1'500});
+  set("ram", int64_t{1} << 40);
+  set("memory_growth", 1.5);
+  set("preemptible", 1);
+  set("continue_on", 85);
+  set("label", "a=b");
+  set("label", "c=d");
+  set("input", "src");
+  auto found = to_json(x);
+  auto wanted = to_json(spec_from(R"({"priority": -3, "labels": ["a=b", "c=d"],
+    "retry": {"retryOn": "RETRY_NEVER"}, "timeouts": {"total": "1.5s"},
+    "exec": {"resources": {"ramBytes": "1099511627776"}, "continueOn": [85],
+             "limits": {"memoryGrowth": 1.5}, "preemptible": true,
+             "files": {"inputs": [{"path": "src"}]}}})"));
+  CAF_CHECK_EQUAL(found, wanted);
+}
+
 CAF_TEST(where and how long a task runs is not part of its work) {
   CAF_CHECK(work_of(R"({"exec": {"argv": ["a"]}})") == work_of(R"({
     "priority": 1, "labels": ["a=b"], "pools": ["p:1"], "node": "n",
@@ -73,9 +100,9 @@ CAF_TEST(what a command reads is part of its work) {
 }
 
 CAF_TEST(an option needs one of the options that it requires) {
-  CAF_CHECK(unmet_in(R"({"files": {"excludes": ["a"]}})") == "exclude");
+  CAF_CHECK(unmet_in(R"({"files": {"excludes": ["a"]}})").empty());
   CAF_CHECK(
-    unmet_in(R"({"files": {"excludes": ["a"], "resume": ["b"]}})").empty());
+    unmet_in(R"({"files": {"resumeEvery": "0s", "resume": ["b"]}})").empty());
   CAF_CHECK(unmet_in(R"({"files": {"resumeEvery": "0s"}})") == "resume_every");
   CAF_CHECK(unmet_in(R"({"runsIn": {"login": "A"}})") == "image_login");
   CAF_CHECK(unmet_in(R"({"runsIn": {"login": "A", "archive": {}}})").empty());

@@ -64,8 +64,3 @@ CAF_TEST(what is wrong says what to do) {
   CAF_CHECK(has(complaint(R"({"kind":"exec")"), "not closed"));
   CAF_CHECK(has(complaint("{\"kind\":\"\xff\"}"), "invalid UTF-8 at byte 10"));
 }
-
-CAF_TEST(other encodings are read) {
-  auto marked = read("\xEF\xBB\xBF{\"kind\":\"noop\"}");
-  CAF_CHECK_EQUAL(marked.kind(), "noop");
-}

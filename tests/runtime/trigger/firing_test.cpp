@@ -3,6 +3,8 @@
 
 #include "runtime/trigger/firing.hpp"
 
+#include "runtime/spec/retry_default.hpp"
+
 #include <caf/test/unit_test.hpp>
 
 #include <string>
@@ -46,7 +48,7 @@ CAF_TEST(parameters get dates and events and nothing else) {
   CAF_CHECK(fire().flow().parameters().at("a") == "1970-01-02");
   CAF_CHECK(parameter_with("{{date - 1d:%y}} {{event.id}} {{{{x}}")
             == "69 7 {{x}}");
-  CAF_CHECK(check_trigger_values(trigger) && has_date_arithmetic(trigger));
+  CAF_CHECK(check_trigger_values(trigger));
   CAF_CHECK(parameter_with("{{ run }} {{time}}") == "{{ run }} 00:00");
   CAF_CHECK(check_trigger_values(trigger).error().message.starts_with(
     "with.a: '{{ run }}' has no value"));
@@ -59,7 +61,27 @@ CAF_TEST(a mistaken date in a command is found but not refused) {
     "command: '{{date - 1}}'"));
 }
 
-CAF_TEST(a run outlasts the timeout of its task) {
+CAF_TEST(a run has no time limit once its definition is applied) {
+  auto apply = [&] {
+    proto::DefinitionCommand x;
+    *x.add_put() = flow;
+    *x.add_put_triggers() = trigger;
+    record_defaults(x);
+    flow = x.put(0);
+    trigger = x.put_triggers(0);
+    return fire().timeouts().total().seconds();
+  };
+  CAF_CHECK(fire().timeouts().total().seconds() / 86'400 == 7);
+  CAF_CHECK(apply() == 0);
+  flow.mutable_timeout()->set_seconds(60);
+  CAF_CHECK(apply() == 60);
+  trigger.mutable_task()->set_kind("noop");
+  CAF_CHECK(apply() == 0);
+  trigger.mutable_task()->mutable_timeouts()->mutable_total()->set_seconds(60);
+  CAF_CHECK(apply() == 0);
+}
+
+CAF_TEST(a run of an older trigger outlasts the timeout of its task) {
   auto& task = *trigger.mutable_task();
   task.set_kind("noop");
   auto days = [&] { return fire().timeouts().total().seconds() / 86'400; };

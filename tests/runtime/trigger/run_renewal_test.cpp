@@ -5,6 +5,7 @@
 
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/trigger/firing.hpp"
+#include "runtime/trigger/run_replacements.hpp"
 
 #include <caf/test/unit_test.hpp>
 
@@ -95,6 +96,27 @@ CAF_TEST(another order or schedule is no change) {
   outer.mutable_trigger()->add_cron("@daily");
   CAF_CHECK(!warns());
   CAF_CHECK(renewed().flow().jobs(0).name() == "a");
+}
+
+CAF_TEST(a run from a file has no latest definition) {
+  run.mutable_flow()->set_is_from_file(true);
+  CAF_CHECK(refuses("it was started from a file"));
+}
+
+CAF_TEST(a run keeps the table that it was started with) {
+  outer.mutable_jobs(0)->mutable_task()->mutable_split()->add_items("stored");
+  run = start_flow(outer, {}, {1'700'000'000}, finder()).value();
+  auto other = outer;
+  other.mutable_jobs(0)->mutable_task()->mutable_split()->set_items(0, "own");
+  proto::Replaced what;
+  what.add_tables("a");
+  CAF_REQUIRE(replace_in_run(what, other, *run.mutable_flow()));
+  CAF_CHECK(!warns());
+  outer.mutable_jobs(1)->mutable_task()->set_text("new");
+  CAF_CHECK(warns());
+  *run.mutable_flow() = renewed();
+  CAF_CHECK(run.flow().flow().jobs(0).task().split().items(0) == "own");
+  CAF_CHECK(!warns());
 }
 
 CAF_TEST(a change in a nested flow counts) {

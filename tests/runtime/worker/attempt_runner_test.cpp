@@ -19,9 +19,9 @@ struct fixture {
     step.now += 1h;
     step.wall_ms = 1'000'000;
     proto::Welcome welcome;
-    welcome.set_delegates_limits(true);
     proto::TaskSpec spec;
     spec.set_kind("exec");
+    spec.set_reuse(true);
     spec.mutable_timeouts()->mutable_attempt()->set_seconds(10);
     auto& assignment = *welcome.add_accepted();
     assign_ref(*assignment.mutable_ref(), key);
@@ -34,6 +34,7 @@ struct fixture {
     runner_options out;
     out.pool = pool;
     out.kinds["exec"].set_name("exec");
+    out.kinds_with_folder = {"exec"};
     out.next_launch_id = [] { return 1; };
     return out;
   }
@@ -75,11 +76,6 @@ struct fixture {
 
 CAF_TEST_FIXTURE_SCOPE(attempt_runner_tests, fixture)
 
-CAF_TEST(an older leader keeps the limit to itself) {
-  aut.on_connected(step, {});
-  CAF_CHECK(!stops_after(1h));
-}
-
 CAF_TEST(the limit holds without a manager) {
   aut.on_disconnected(step);
   CAF_CHECK(!stops_after(9s));
@@ -93,6 +89,51 @@ CAF_TEST(an exit that the stop has not reached counts) {
   CAF_CHECK(aut.table().end_of(key)->outcome() == proto::SUCCEEDED);
 }
 
+CAF_TEST(an attempt that ends after it was given up is released again) {
+  CAF_CHECK(stops_after(10s));
+  stops_after(1h);
+  proto::Report report;
+  aut.fill(report);
+  CAF_REQUIRE(report.finishes_size() == 1);
+  aut.on_acknowledged(step, report.number());
+  CAF_CHECK(last<worker_actions::release_attempts>());
+  step.actions.clear();
+  aut.on_run_event(step, {key, run_ended{failed("signal_9", "")}});
+  CAF_REQUIRE(last<worker_actions::release_attempts>());
+  CAF_CHECK(last<worker_actions::release_attempts>()->launch_ids.size() == 1);
+  // A later attempt may have taken over its folder.
+  CAF_CHECK(last<worker_actions::release_attempts>()->others.empty());
+}
+
+CAF_TEST(an adopted command still knows that its outputs may be reused) {
+  auto note = last<worker_actions::start_run>()->note;
+  CAF_CHECK(note.value_or(proto::AttemptNote{}).spec().reuse());
+}
+
+CAF_TEST(an adopted rank of an MPI job is told to finish) {
+  proto::TaskSpec spec;
+  spec.set_kind("exec");
+  spec.mutable_exec()->set_nodes(2);
+  spec.mutable_exec()->add_argv("mpirun");
+  proto::Welcome welcome;
+  auto& assignment = *welcome.add_accepted();
+  assign_ref(*assignment.mutable_ref(), key);
+  assignment.set_spec(spec.SerializeAsString());
+  aut = attempt_runner{options()};
+  aut.on_connected(step, welcome);
+  auto note
+    = last<worker_actions::start_run>()->note.value_or(proto::AttemptNote{});
+  note.mutable_rank()->set_number(1);
+  aut = attempt_runner{options()};
+  aut.adopt(step, {{1, note}}, {});
+  proto::StopAttempts orders;
+  auto& order = *orders.add_ranks();
+  assign_ref(*order.mutable_ref(), key);
+  order.set_finish(true);
+  aut.on_stop_orders(step, orders);
+  CAF_CHECK(last<worker_actions::warn_run>());
+}
+
 CAF_TEST(a confirmed limit survives an adoption) {
   CAF_CHECK(!extend().is_too_late());
   auto next = options();
@@ -103,6 +144,28 @@ CAF_TEST(a confirmed limit survives an adoption) {
   aut.on_run_event(step, {key, run_started{step.wall_ms - 15'000}});
   CAF_CHECK(!stops_after(4s));
   CAF_CHECK(stops_after(1s));
+}
+
+CAF_TEST(new excludes reach the command and survive an adoption) {
+  proto::StopAttempts order;
+  auto& limit = *order.add_limits();
+  assign_ref(*limit.mutable_ref(), key);
+  limit.mutable_files()->add_excludes("scratch");
+  aut.on_stop_orders(step, order);
+  CAF_REQUIRE(last<worker_actions::change_excludes>());
+  extend(); // A limit without excludes keeps them.
+  auto next = options();
+  next.limits = last<worker_actions::save_limits>()->limits;
+  auto note = last<worker_actions::start_run>()->note;
+  step.actions.clear();
+  aut = attempt_runner{next};
+  aut.adopt(step, {{1, note.value_or(proto::AttemptNote{})}}, {});
+  CAF_REQUIRE(last<worker_actions::change_excludes>());
+  CAF_CHECK(last<worker_actions::change_excludes>()->files.excludes_size()
+            == 1);
+  limit.mutable_files()->clear_excludes();
+  aut.on_stop_orders(step, order);
+  CAF_CHECK(last<worker_actions::change_excludes>()->files.excludes().empty());
 }
 
 CAF_TEST(a limit that comes after the stop is reported as too late) {
@@ -125,9 +188,6 @@ CAF_TEST(the error names a warning signal that has killed the command) {
 }
 
 CAF_TEST(a success that is not reported yet survives the loss of its lease) {
-  proto::Welcome welcome;
-  welcome.set_takes_offers(true);
-  aut.on_connected(step, welcome);
   aut.on_run_event(step, {key, run_ended{succeeded("")}});
   proto::StopAttempts order;
   order.set_reason(proto::LEASE_EXPIRED);

@@ -29,22 +29,29 @@ struct fixture {
     return out;
   }
 
-  void connect(bool is_new_leader = true) {
-    is_new = is_new_leader;
+  void connect() {
     proto::Welcome welcome;
     welcome.set_lease_ms(10'000);
-    welcome.set_allows_quiet(is_new);
     aut.on_welcome(step, welcome, step.boot_time);
     pass(3s);
     pulls.clear();
     reports = 0;
   }
 
+  /// Connects and runs a task, so that the lease is renewed.
+  void connect_with_work() {
+    connect();
+    assign("plain");
+    pass(2s);
+    starts = 0;
+  }
+
   void answer(const proto::Report& x) {
     ++reports;
     named += x.attempts_size();
+    unsent_logs = x.unsent_logs();
     proto::ReportAck ack;
-    ack.set_is_idle(is_new && x.is_idle());
+    ack.set_is_idle(x.is_idle());
     ack.set_drain(drain);
     if (confirms)
       *ack.mutable_may_start() = x.awaits_lease();
@@ -60,6 +67,7 @@ struct fixture {
           answer(report->request);
         starts += std::holds_alternative<worker_actions::start_run>(x) ? 1 : 0;
         stops += std::holds_alternative<worker_actions::stop_run>(x) ? 1 : 0;
+        quits += std::holds_alternative<worker_actions::quit>(x) ? 1 : 0;
         renewals
           += std::holds_alternative<worker_actions::set_lease_end>(x) ? 1 : 0;
       }
@@ -97,7 +105,6 @@ struct fixture {
   attempt_runner runner{options()};
   manager_session aut{{}, runner};
   worker_step step;
-  bool is_new = true;
   bool confirms = true;
   proto::DrainOrder drain = proto::NO_DRAIN;
   uint64_t assignments = 0;
@@ -107,6 +114,8 @@ struct fixture {
   int renewals = 0;
   int starts = 0;
   int stops = 0;
+  int quits = 0;
+  uint32_t unsent_logs = 0;
 };
 
 } // namespace
@@ -122,14 +131,18 @@ CAF_TEST(a shard without work gets one pull and one report in five minutes) {
   CAF_CHECK_EQUAL(renewals, 0);
 }
 
-CAF_TEST(an older leader gets both each second) {
-  connect(false);
-  other_shard_takes_slot();
-  CAF_CHECK(!pulls.at(0).is_last());
-  reports = 0;
-  pass(10s);
-  CAF_CHECK_EQUAL(reports, 10);
-  CAF_CHECK_EQUAL(pulls.size(), 11u);
+CAF_TEST(a quiet worker reports unsent logs and stops only after them) {
+  connect();
+  for (auto n : {2U, 0U, 1U}) {
+    step.unsent_logs = n;
+    pass(250ms);
+    CAF_CHECK(unsent_logs == n);
+  }
+  aut.shut_down(step);
+  pass(14s);
+  CAF_CHECK(quits == 0);
+  pass(1s);
+  CAF_CHECK(quits > 0);
 }
 
 CAF_TEST(a quiet shard learns only that the offer is stale until it asks) {
@@ -190,7 +203,7 @@ CAF_TEST(exclusive work from a quiet shard starts only after a renewal) {
 }
 
 CAF_TEST(exclusive work that arrives after the lease is refused) {
-  connect(false);
+  connect_with_work();
   step.boot_time += 10s;
   assign("alone");
   CAF_CHECK_EQUAL(starts, 0);
@@ -202,7 +215,7 @@ CAF_TEST(exclusive work that arrives after the lease is refused) {
 }
 
 CAF_TEST(an answer after the lease does not save exclusive work) {
-  connect(false);
+  connect_with_work();
   assign("alone");
   auto sent = step.boot_time + 5s;
   step.boot_time += 10s; // The process was frozen.

@@ -94,6 +94,10 @@ int pthread_mutex_clocklock(pthread_mutex_t* x, clockid_t clock,
                          to_duration(*end) - start_of(clock));
 }
 
+int pthread_mutex_timedlock(pthread_mutex_t* x, const timespec* end) noexcept {
+  return pthread_mutex_clocklock(x, CLOCK_REALTIME, end);
+}
+
 int pthread_rwlock_rdlock(pthread_rwlock_t* x) noexcept {
   return lock_by_polling(pthread_rwlock_tryrdlock, x);
 }

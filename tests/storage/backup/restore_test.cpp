@@ -1,11 +1,14 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "runtime/os/files.hpp"
 #include "storage/backup/backup_file.hpp"
+#include "storage/backup/omitted_values.hpp"
 #include "storage/backup/restore_group.hpp"
 #include "storage/consensus/lmdb_log_store.hpp"
 #include "storage/consensus/membership.hpp"
 #include "storage/consensus/replica.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/tables/tables_transfer.hpp"
 #include "tests/storage/machine.hpp"
@@ -14,6 +17,7 @@
 
 #include <memory>
 #include <string>
+#include <vector>
 
 using namespace coppice;
 using state_machine::restore_counts;
@@ -40,10 +44,17 @@ struct fixture {
     before.enrol("n1", 1);
   }
 
+  /// Starts over with the rules of *format*.
+  void use_format(uint32_t format) {
+    before.start_over(format);
+    before.enrol("n1", 1);
+  }
+
   /// Writes the tables of *before* to the backup.
   void back_up() {
     unwrap(before.store().flush_now());
-    auto copy = unwrap(tables_copy::make(before.store(), folder.path()));
+    auto copy = unwrap(
+      tables_copy::make(before.store(), folder.path(), omit_private_values));
     auto to = unwrap(backup_writer::create(file, true));
     proto::BackupHeader header;
     header.add_groups("shard-0");
@@ -52,7 +63,7 @@ struct fixture {
     proto::BackupGroup group;
     group.set_name("shard-0");
     group.set_size(whole.total());
-    group.set_tables_format(tables_format);
+    group.set_tables_format(before.format());
     unwrap(to.begin_group(group));
     unwrap(to.append(whole.data()));
     unwrap(to.end_group());
@@ -73,7 +84,9 @@ struct fixture {
     counts = unwrap(restore_group(from, 0, group, options));
     auto after
       = std::make_unique<machine>(test::quick_tables(), group / "tables");
-    after->now_ms = options.terms.now_ms;
+    after->now_ms
+      = after->read([](auto& view) { return get_time(view).state_ms; });
+    after->date_ms = options.terms.now_ms;
     return after;
   }
 
@@ -93,6 +106,16 @@ struct fixture {
     }
     demand(before.row(id).state() == proto::FAILED, "failed");
     return id;
+  }
+
+  static proto::SubmitCommand::Item with_private(const std::string& key,
+                                                 const std::string& value) {
+    auto out = machine::item(key);
+    proto::TaskSpec spec;
+    demand(spec.ParseFromString(out.spec()), "a spec");
+    (*spec.mutable_exec()->mutable_private_env())["KEY"] = value;
+    out.set_spec(spec.SerializeAsString());
+    return out;
   }
 
   int restores = 0;
@@ -118,6 +141,39 @@ CAF_TEST(what waits goes on to wait and what succeeded stays) {
   auto again = after->submit(machine::item("k"));
   CAF_CHECK(again.duplicate());
   CAF_CHECK_EQUAL(again.id().sequence(), waits.sequence());
+}
+
+CAF_TEST(a backup has no trace of the private values of ended tasks) {
+  // The values have many sizes, so some have their own pages.
+  auto value_of = [](size_t i) {
+    return (i % 3 == 0 ? "still-needed" : "hunter2") + std::string(i * 97, 'x');
+  };
+  std::vector<proto::TaskRef> ids;
+  for (size_t i = 0; i < 90; ++i) {
+    ids.push_back(
+      before.submit(with_private(std::to_string(i), value_of(i))).id());
+    if (i % 3 != 0)
+      before.cancel(ids.back());
+  }
+  before.edit([&](table_view& view) {
+    proto::ChangeRow changed;
+    changed.set_original_spec(with_private("1", value_of(1)).spec());
+    std::string key;
+    append_key(key, machine::key(ids[1]));
+    view.put(table::change, key, changed.SerializeAsString());
+  });
+  back_up();
+  CAF_CHECK(unwrap(coppice::read_file(file)).find("hunter2")
+            == std::string::npos);
+  auto after = restored(10);
+  for (size_t i = 0; i < ids.size(); ++i) {
+    auto item = with_private(std::to_string(i), value_of(i));
+    CAF_CHECK(after->submit(item).duplicate());
+    after->cancel(ids[i]);
+    auto why = after->retry(ids[i]).error().message();
+    CAF_CHECK(i % 3 == 0 ? why.empty()
+                         : why.find("from a backup") != std::string::npos);
+  }
 }
 
 CAF_TEST(what was leased is tried anew and its old attempt is not believed) {
@@ -212,44 +268,55 @@ CAF_TEST(a clock that has gone back gives no number twice) {
 }
 
 CAF_TEST(pauses do not grow because numbers were raised) {
-  auto id = before.leased_task();
-  back_up();
-  auto after = restored(10);
-  auto pause = after->row(id).due_ms() - after->now_ms;
-  CAF_CHECK_EQUAL(pause, 250);
-  after->now_ms += pause;
-  after->wake(id);
-  auto number = next_number(*after, id);
-  demand(after->lease(id, number).granted(), "leased");
-  auto item = machine::ending(id, number, proto::FAILED);
-  item.set_started(false);
-  after->finish(item);
-  CAF_CHECK_EQUAL(after->row(id).due_ms() - after->now_ms, 500);
+  for (auto format : {first_tables_format, tables_format}) {
+    use_format(format);
+    auto id = before.leased_task();
+    back_up();
+    auto after = restored(10);
+    auto pause = after->row(id).due_ms() - after->now_ms;
+    CAF_CHECK_EQUAL(pause, 250);
+    after->now_ms += pause;
+    after->wake(id);
+    auto number = next_number(*after, id);
+    demand(after->lease(id, number).granted(), "leased");
+    auto item = machine::ending(id, number, proto::FAILED);
+    item.set_started(false);
+    after->finish(item);
+    CAF_CHECK_EQUAL(after->row(id).due_ms() - after->now_ms, 500);
+  }
 }
 
 CAF_TEST(the total clock stands still between backup and restore) {
-  auto id = before.leased_task();
-  back_up();
-  auto began = before.row(id).first_leased_ms();
-  auto after = restored(10'000);
-  CAF_CHECK_EQUAL(after->row(id).first_leased_ms(), began + 10'000'000);
+  for (auto format : {first_tables_format, tables_format}) {
+    use_format(format);
+    auto id = before.leased_task();
+    back_up();
+    auto after = restored(10'000);
+    // In the first format, state time follows the date, so the start moves.
+    auto gap_ms = format == first_tables_format ? 10'000'000 : 0;
+    CAF_CHECK(after->now_ms == before.now_ms + gap_ms);
+    CAF_CHECK(after->row(id).first_leased_ms() == after->now_ms);
+  }
 }
 
 CAF_TEST(an exclusive task waits until no worker can go on with it) {
-  proto::Command x;
-  x.mutable_register_()->set_node("n1");
-  x.mutable_register_()->set_incarnation(1);
-  auto& kind = *x.mutable_register_()->add_kinds();
-  kind.set_name("noop");
-  kind.set_exclusive(true);
-  before.run(x);
-  auto waits = before.submit().id();
-  back_up();
-  auto after = restored(10, std::chrono::seconds{20});
-  CAF_CHECK(!after->queued(waits));
-  CAF_CHECK_EQUAL(after->row(waits).due_ms(), after->now_ms + 20'000);
-  after->now_ms += 20'000;
-  CAF_CHECK(after->wake(waits).queued());
+  for (auto format : {first_tables_format, tables_format}) {
+    use_format(format);
+    proto::Command x;
+    x.mutable_register_()->set_node("n1");
+    x.mutable_register_()->set_incarnation(1);
+    auto& kind = *x.mutable_register_()->add_kinds();
+    kind.set_name("noop");
+    kind.set_exclusive(true);
+    before.run(x);
+    auto waits = before.submit().id();
+    back_up();
+    auto after = restored(10, std::chrono::seconds{20});
+    CAF_CHECK(!after->queued(waits));
+    CAF_CHECK_EQUAL(after->row(waits).due_ms(), after->now_ms + 20'000);
+    after->now_ms += 20'000;
+    CAF_CHECK(after->wake(waits).queued());
+  }
 }
 
 CAF_TEST(former managers are forgotten and the restore has its own mark) {

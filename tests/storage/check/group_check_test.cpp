@@ -38,10 +38,7 @@ struct fixture {
     log_write trim;
     trim.trim = log_base{{1, 1}, {}};
     unwrap(log->write(trim));
-    change([](table_view& view) {
-      put_format(view, tables_format);
-      view.put(table::spec, "task", "pay-1000");
-    });
+    change([](table_view& view) { view.put(table::spec, "task", "pay-1000"); });
   }
 
   void open() {

@@ -4,7 +4,6 @@
 #include "storage/query/class_walk.hpp"
 
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -20,7 +19,6 @@ constexpr int64_t two_days_ms = 172'800'000;
 struct fixture {
   fixture() {
     machine.date_ms = 1'000 * two_days_ms;
-    machine.edit([](table_view& view) { put_format(view, tables_format); });
   }
 
   proto::SubmitOutcome::Item submit(const std::string& label) {

@@ -3,7 +3,7 @@
 
 #include "storage/rows/task_index.hpp"
 
-#include "runtime/key_codec.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/task_query.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
@@ -28,19 +28,8 @@ struct index_fixture {
     std::string name;
   };
 
-  index_fixture() {
-    raise_format(changes_format);
+  explicit index_fixture(uint32_t format = tables_format) : m(format) {
     m.enrol("n1", 1);
-  }
-
-  void raise_format(uint32_t format) {
-    auto index = m.store().applied() + 1;
-    std::string data;
-    append_big_endian(data, format);
-    committed_entry x{index, make_log_entry(1, entry_type::format, data)};
-    unwrap(
-      m.store().apply([&](table_view& view) { state_machine::apply(view, x); },
-                      {{index, 1}, {}}));
   }
 
   /// Submits *count* identical tasks, and returns the id of the last one.
@@ -130,13 +119,13 @@ struct index_fixture {
 CAF_TEST(filters find what a scan finds among old and new tasks) {
   for (auto seed : seeds(3)) {
     CAF_MESSAGE("seed " << seed);
-    index_fixture x;
+    index_fixture x{changes_format};
     std::mt19937 random{seed};
     auto below = [&](size_t n) { return static_cast<uint32_t>(random() % n); };
     auto word = [&] { return std::string(below(4), 'a'); };
     for (auto step = 0; step < 300; ++step) {
       if (step == 100)
-        x.raise_format(index_format);
+        x.m.raise_format(tables_format);
       if (step % 10 == 0 || x.tasks.empty())
         x.submit(below(2) ? "p" : "q", {word(), word()},
                  below(3) ? 1 : 1 + below(100));
@@ -161,7 +150,6 @@ CAF_TEST(filters find what a scan finds among old and new tasks) {
 CAF_TEST_FIXTURE_SCOPE(task_index_tests, index_fixture)
 
 CAF_TEST(the first page has a task that lies between thousands of others) {
-  raise_format(index_format);
   submit("p", {"bo", "filler"}, 5'500);
   auto id = submit("p", {"ana", "train"});
   submit("p", {"bo", "filler"}, 5'500);
@@ -179,8 +167,9 @@ CAF_TEST(the first page has a task that lies between thousands of others) {
 }
 
 CAF_TEST(the total is unknown until the older tasks are gone) {
+  m.start_over(changes_format);
   auto older = submit("p", {"ana", "a"});
-  raise_format(index_format);
+  m.raise_format(index_format);
   auto newer = submit("p", {"ana", "a"});
   CAF_CHECK(!total());
   for (auto& id : {older, newer}) {

@@ -3,9 +3,8 @@
 
 #include "storage/query/task_query.hpp"
 
-#include "runtime/key_codec.hpp"
 #include "runtime/text/duration.hpp"
-#include "storage/tables/formats.hpp"
+#include "storage/old_formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -60,16 +59,6 @@ struct fixture {
         ids += (ids.empty() ? "" : " ") + x.id();
       return ids;
     });
-  }
-
-  void raise_format(uint32_t format) {
-    auto index = m.store().applied() + 1;
-    std::string data;
-    append_big_endian(data, format);
-    committed_entry x{index, make_log_entry(1, entry_type::format, data)};
-    unwrap(
-      m.store().apply([&](table_view& view) { state_machine::apply(view, x); },
-                      {{index, 1}, {}}));
   }
 
   proto::Task read(const proto::TaskRef& id, bool full) {
@@ -333,6 +322,7 @@ CAF_TEST(the newest tasks of all products come first) {
 }
 
 CAF_TEST(few that did not succeed are found among many that did) {
+  m.start_over(events_format);
   m.enrol("n1", 1);
   auto end_all = [&](size_t n) {
     proto::Command submits;
@@ -361,7 +351,7 @@ CAF_TEST(few that did not succeed are found among many that did) {
   auto before = cancel_one("p");
   end_all(10);
   // Tasks from before the lists existed are checked one by one.
-  raise_format(counts_format);
+  m.raise_format(counts_format);
   auto first = cancel_one("p");
   auto again = cancel_one("p");
   end_all(6'000);

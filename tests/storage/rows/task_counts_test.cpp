@@ -3,6 +3,7 @@
 
 #include "storage/rows/task_counts.hpp"
 
+#include "storage/old_formats.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
@@ -15,9 +16,7 @@ namespace {
 constexpr int64_t hour_ms = 3'600'000;
 
 struct counted_machine : test::machine {
-  explicit counted_machine(uint32_t format = counts_format) {
-    test::unwrap(store().apply(
-      [&](table_view& view) { put_format(view, format); }, {{1, 1}, {}}));
+  explicit counted_machine(uint32_t format = tables_format) : machine(format) {
     date_ms = 1'000 * hour_ms;
     enrol("n1", 1);
   }
@@ -84,31 +83,34 @@ CAF_TEST(what waits and what runs is counted) {
 }
 
 CAF_TEST(what has ended is counted for a day) {
-  counted_machine x;
-  x.end_one(proto::SUCCEEDED);
-  x.end_one(proto::SUCCEEDED);
-  x.end_one(proto::FAILED);
-  x.cancel(x.submit().id());
-  auto all = x.only();
-  CAF_CHECK_EQUAL(all.succeeded(), 2u);
-  CAF_CHECK_EQUAL(all.failed(), 1u);
-  CAF_CHECK_EQUAL(all.cancelled(), 1u);
-  x.date_ms += 23 * hour_ms;
-  x.end_one(proto::SUCCEEDED);
-  CAF_CHECK_EQUAL(x.only().succeeded(), 3u);
-  auto hours = x.count().hours();
-  CAF_REQUIRE_EQUAL(hours.size(), 2);
-  CAF_CHECK_EQUAL(hours[0].at_ms(), 1'000 * hour_ms);
-  CAF_CHECK_EQUAL(hours[0].failed(), 1u);
-  CAF_CHECK_EQUAL(hours[1].succeeded(), 1u);
-  x.date_ms += 2 * hour_ms;
-  CAF_CHECK_EQUAL(x.only().succeeded(), 1u);
-  x.date_ms += 100 * hour_ms;
-  x.end_one(proto::SUCCEEDED);
-  auto rows = 0;
-  for (auto& [key, value] : test::dump(x.store()))
-    rows += key.starts_with("ended/") ? 1 : 0;
-  CAF_CHECK_EQUAL(rows, 1);
+  for (auto format : {counts_format, tables_format}) {
+    counted_machine x{format};
+    x.end_one(proto::SUCCEEDED);
+    x.end_one(proto::SUCCEEDED);
+    x.end_one(proto::FAILED);
+    x.cancel(x.submit().id());
+    auto all = x.only();
+    CAF_CHECK_EQUAL(all.succeeded(), 2u);
+    CAF_CHECK_EQUAL(all.failed(), 1u);
+    CAF_CHECK_EQUAL(all.cancelled(), 1u);
+    x.date_ms += 23 * hour_ms;
+    x.end_one(proto::SUCCEEDED);
+    CAF_CHECK_EQUAL(x.only().succeeded(), 3u);
+    auto hours = x.count().hours();
+    CAF_REQUIRE_EQUAL(hours.size(), 2);
+    CAF_CHECK_EQUAL(hours[0].at_ms(), 1'000 * hour_ms);
+    CAF_CHECK_EQUAL(hours[0].failed(), 1u);
+    CAF_CHECK_EQUAL(hours[1].succeeded(), 1u);
+    x.date_ms += 2 * hour_ms;
+    CAF_CHECK_EQUAL(x.only().succeeded(), 1u);
+    x.date_ms += 100 * hour_ms;
+    x.end_one(proto::SUCCEEDED);
+    auto rows = 0;
+    for (auto& [key, value] : test::dump(x.store()))
+      rows += key.starts_with("ended/") ? 1 : 0;
+    // The last hour, and the total in formats that have one.
+    CAF_CHECK_EQUAL(rows, format < causes_format ? 1 : 2);
+  }
 }
 
 CAF_TEST(the same work of two shards is one row) {
@@ -132,8 +134,7 @@ CAF_TEST(the same work of two shards is one row) {
 }
 
 CAF_TEST(totals outlast the hours that they were counted in) {
-  CAF_CHECK(!counted_machine{}.products().has_totals());
-  counted_machine x{causes_format};
+  counted_machine x;
   for (uint64_t day = 1; day <= 4; ++day) {
     x.end_one(proto::FAILED);
     x.end_one(proto::SUCCEEDED);
@@ -153,7 +154,7 @@ CAF_TEST(totals outlast the hours that they were counted in) {
 }
 
 CAF_TEST(the oldest task is found behind any number of urgent ones) {
-  counted_machine x{causes_format};
+  counted_machine x;
   auto oldest = x.submit().id();
   x.now_ms += 5'000;
   auto urgent = test::machine::item();
@@ -167,7 +168,7 @@ CAF_TEST(the oldest task is found behind any number of urgent ones) {
 }
 
 CAF_TEST(a pause is no waiting) {
-  counted_machine x{causes_format};
+  counted_machine x;
   auto later = test::machine::item();
   later.set_delay_ms(hour_ms);
   auto id = x.submit(later).id();
@@ -180,7 +181,6 @@ CAF_TEST(a pause is no waiting) {
 
 CAF_TEST(a product on two shards has one total and the longer wait) {
   proto::CountsReply more;
-  more.set_has_totals(true);
   auto& x = *more.add_products();
   x.set_name("p");
   x.set_failed(2);
@@ -192,6 +192,4 @@ CAF_TEST(a product on two shards has one total and the longer wait) {
   CAF_CHECK(all.products(0).failed() == 4);
   CAF_CHECK(all.products(0).longest_wait_ms() == 70);
   CAF_CHECK(all.has_totals());
-  all = merge_counts({all, {}});
-  CAF_CHECK(!all.has_totals());
 }

@@ -9,7 +9,6 @@
 #include "runtime/service/service_rules.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <algorithm>
@@ -29,8 +28,6 @@ public:
   using ms = std::chrono::milliseconds;
 
   deploy_world() {
-    unwrap(m.store().apply([](table_view& x) { put_format(x, deploys_format); },
-                           {{1, 1}, {}}));
     proto::Command x;
     x.mutable_shard()->add_founders(1);
     m.run(x);
@@ -184,8 +181,6 @@ public:
 
   struct host {
     node_entry entry;
-    /// Whether the node's version supports deploys.
-    bool knows_deploys = true;
     std::map<instance_key, process> processes;
   };
 
@@ -245,7 +240,6 @@ private:
     poll.set_node(node.entry.start.node);
     poll.set_incarnation(node.entry.start.incarnation);
     poll.set_known(rows.services(0).changed());
-    poll.set_knows_deploys(node.knows_deploys);
     for (auto& [key, x] : node.processes) {
       x.age += tick;
       if (!x.state.over)

@@ -303,12 +303,6 @@ CAF_TEST(a revision that no node can run leaves the old one alone) {
   CAF_CHECK(programs() == "v1");
 }
 
-CAF_TEST(new keys go only to workers that know them) {
-  nodes["a"].knows_deploys = false;
-  begin_with(web("v1", 2, true));
-  CAF_CHECK(instance_nodes() == "bb");
-}
-
 CAF_TEST(a host belongs to one service) {
   auto x = web("v1");
   x.add_hosts("app.example.org");

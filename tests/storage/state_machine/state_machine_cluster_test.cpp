@@ -1,7 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-#include "runtime/task/product_route.hpp"
+#include "runtime/request/product_route.hpp"
 #include "tests/storage/machine.hpp"
 #include "tests/support/seeds.hpp"
 

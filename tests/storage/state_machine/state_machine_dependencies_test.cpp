@@ -3,7 +3,6 @@
 
 #include "runtime/spec/submit_item.hpp"
 #include "storage/rows/dependency_rows.hpp"
-#include "storage/tables/formats.hpp"
 #include "tests/storage/table_laws.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -17,7 +16,6 @@ namespace {
 
 struct fixture : test::machine {
   fixture() {
-    edit([](auto& view) { put_format(view, dependencies_format); });
     enrol("n1", 1);
   }
 

@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/error.hpp"
+#include "storage/old_formats.hpp"
 #include "tests/storage/machine.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -299,9 +300,9 @@ CAF_TEST(the memory of an attempt is written once all managers know it) {
     finish(end);
     return attempts(id).at(0).peak_memory_bytes();
   };
+  start_over(pauses_format);
   auto before = report();
-  test::unwrap(store().apply([](table_view& view) { put_format(view, 4); },
-                             {{store().applied() + 1, 1}, {}}));
+  raise_format(pieces_format);
   auto after = report();
   CAF_CHECK_EQUAL(before, 0u);
   CAF_CHECK_EQUAL(after, 7u);

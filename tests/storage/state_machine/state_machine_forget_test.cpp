@@ -2,14 +2,20 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/task/task_state.hpp"
+#include "storage/old_formats.hpp"
+#include "storage/query/task_query.hpp"
 #include "tests/storage/random_entries.hpp"
 #include "tests/support/seeds.hpp"
 
 #include <caf/test/unit_test.hpp>
 
+#include <algorithm>
 #include <filesystem>
+#include <iterator>
 #include <limits>
 #include <map>
+#include <string>
+#include <vector>
 
 using namespace coppice;
 
@@ -24,12 +30,31 @@ using rows = std::map<std::string, std::string>;
 rows rows_of(const rows& xs, const task_id& id) {
   std::string bytes;
   append_key(bytes, id);
+  auto inverted = bytes;
+  for (auto& x : inverted)
+    x = static_cast<char>(~x);
   rows out;
   for (auto& [key, value] : xs) {
+    auto by_end = key.starts_with("failed/") && key.ends_with(inverted);
     auto by_value = key.starts_with("key/") && value == bytes;
-    if (by_value || key.find(bytes) != std::string::npos)
+    if (by_value || by_end || key.find(bytes) != std::string::npos)
       out.emplace(key, value);
   }
+  return out;
+}
+
+/// Returns the keys of the rows that differ, unless they begin with one of
+/// *ignored*.
+std::string differences(const rows& xs, const rows& ys,
+                        const std::vector<std::string>& ignored) {
+  rows unequal;
+  std::ranges::set_symmetric_difference(xs, ys,
+                                        std::inserter(unequal, unequal.end()));
+  std::string out;
+  for (auto& row : unequal)
+    if (std::ranges::none_of(ignored,
+                             [&](auto& x) { return row.first.starts_with(x); }))
+      out += row.first + ' ';
   return out;
 }
 
@@ -80,17 +105,17 @@ CAF_TEST(nothing of a forgotten task remains) {
   auto id = failed_task();
   CAF_CHECK_EQUAL(machine.row(id).state(), proto::FAILED);
   auto mine = rows_of(dump(), test::machine::key(id));
-  // Task, spec, two attempts, key, head of the checkpoint and two chunks.
-  CAF_CHECK_EQUAL(mine.size(), 8u);
+  // Task, spec, two attempts, key, head of the checkpoint and two chunks, and
+  // a row among the unsuccessful tasks, and two among the failed ones.
+  CAF_CHECK_EQUAL(mine.size(), 11u);
   machine.now_ms += keep_ms;
   auto out = machine.forget({id}, keep_ms);
   CAF_CHECK_EQUAL(out.forgotten(), 1u);
   CAF_CHECK_EQUAL(out.kept(), 0u);
-  auto after = dump();
-  // Only the counter of sequence numbers differs.
-  std::erase_if(before, [](auto& x) { return x.first.starts_with("seq"); });
-  std::erase_if(after, [](auto& x) { return x.first.starts_with("seq"); });
-  CAF_CHECK(before == after);
+  // Only the counter of sequence numbers and the totals differ.
+  auto left = differences(
+    before, dump(), {"sequence/", "ended/", "leased/", "usage/", "meta/lost"});
+  CAF_CHECK_EQUAL(left, "");
   CAF_CHECK(machine.queued(other));
 }
 
@@ -201,7 +226,7 @@ CAF_TEST(late news of a forgotten task are refused) {
 CAF_TEST(after random histories exactly the rows of forgotten tasks are gone) {
   for (auto seed : test::slow_seeds(200)) {
     CAF_MESSAGE("seed " << seed);
-    test::machine aut;
+    test::machine aut{seed % 2 == 0 ? first_tables_format : tables_format};
     test::random_entries random{seed, aut};
     for (uint64_t i = 1; i <= 80; ++i)
       aut.apply(i, random.next());
@@ -221,7 +246,18 @@ CAF_TEST(after random histories exactly the rows of forgotten tasks are gone) {
       return 0;
     });
     aut.run(command);
-    CAF_REQUIRE(test::dump(aut.store()) == expected);
+    // A row of the index counts several tasks, so it is checked by itself.
+    auto wrong
+      = differences(test::dump(aut.store()), expected, {"task_index/"});
+    CAF_REQUIRE_EQUAL(wrong, "");
+    aut.read([](const table_view& view) {
+      uint64_t left = 0;
+      for_each_task(view, {}, 0, [&](auto&, auto& row) {
+        left += row.is_indexed() ? 1 : 0;
+        return true;
+      });
+      CAF_REQUIRE(count_all_tasks(view).value_or(0) == left);
+    });
   }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "storage/old_formats.hpp"
 #include "storage/tables/formats.hpp"
 #include "tests/storage/table_laws.hpp"
 #include "tests/support/seeds.hpp"
@@ -319,48 +320,50 @@ CAF_TEST(a paused job starts nothing and goes on where it was) {
 }
 
 CAF_TEST(a piece whose memory grows changes its class and stays in its job) {
-  test::unwrap(machine.store().apply(
-    [](table_view& view) { put_format(view, resources_format); },
-    {{machine.store().applied() + 1, 1}, {}}));
-  proto::TaskSpec spec;
-  spec.set_kind("exec");
-  spec.mutable_retry()->set_attempts(9);
-  spec.mutable_split()->set_count(2);
-  spec.mutable_exec()->mutable_resources()->set_ram_bytes(100u << 20);
-  spec.mutable_exec()->mutable_resources()->set_ram_max_bytes(300u << 20);
-  auto item = job_of(2, 0);
-  item.set_spec(spec.SerializeAsString());
-  item.set_ram_mib(112);
-  auto job = machine.submit(item).id();
-  auto hog = piece(job, 0);
-  std::vector<uint64_t> granted;
-  for (uint32_t attempt = 1; attempt <= 4; ++attempt) {
-    granted.push_back(machine.lease(hog, attempt).ram_bytes() >> 20);
-    auto end = test::machine::ending(hog, attempt, proto::FAILED);
-    end.mutable_error()->set_code("out_of_memory");
-    end.set_peak_memory_bytes(10 - attempt);
-    machine.finish(end);
-    machine.now_ms += 100'000;
-    machine.wake(hog);
+  for (auto format : {resources_format, tables_format}) {
+    machine.start_over(format);
+    machine.enrol("n1", 1);
+    proto::TaskSpec spec;
+    spec.set_kind("exec");
+    spec.mutable_retry()->set_attempts(9);
+    spec.mutable_split()->set_count(2);
+    spec.mutable_exec()->mutable_resources()->set_ram_bytes(100u << 20);
+    spec.mutable_exec()->mutable_resources()->set_ram_max_bytes(300u << 20);
+    auto item = job_of(2, 0);
+    item.set_spec(spec.SerializeAsString());
+    item.set_ram_mib(112);
+    auto job = machine.submit(item).id();
+    auto hog = piece(job, 0);
+    std::vector<uint64_t> granted;
+    for (uint32_t attempt = 1; attempt <= 4; ++attempt) {
+      granted.push_back(machine.lease(hog, attempt).ram_bytes() >> 20);
+      auto end = test::machine::ending(hog, attempt, proto::FAILED);
+      end.mutable_error()->set_code("out_of_memory");
+      end.set_peak_memory_bytes(10 - attempt);
+      machine.finish(end);
+      machine.now_ms += 100'000;
+      machine.wake(hog);
+    }
+    CAF_CHECK((granted == std::vector<uint64_t>{0, 200, 300, 300}));
+    auto grown = row(hog).task_class();
+    auto booked_mib = machine.read(
+      [&](auto& view) { return get_class(view, grown)->ram_mib(); });
+    // Earlier formats book memory in larger steps.
+    CAF_CHECK(booked_mib == (format < dependencies_format ? 320 : 300));
+    CAF_CHECK(row(job).job().largest().peak_memory_bytes() == 9);
+    hold(job, false);
+    CAF_CHECK(!machine.queued(hog));
+    proto::Command resume;
+    *resume.mutable_hold()->add_ids() = job;
+    resume.mutable_hold()->set_resume(true);
+    auto outcome = machine.run(resume);
+    CAF_CHECK(std::ranges::count(outcome.ready(), grown,
+                                 [](auto& x) { return x.task_class(); })
+              == 1);
+    machine.cancel(job);
+    CAF_CHECK(row(hog).state() == proto::CANCELLED
+              && row(job).state() == proto::CANCELLED);
   }
-  CAF_CHECK((granted == std::vector<uint64_t>{0, 200, 300, 300}));
-  auto grown = row(hog).task_class();
-  CAF_CHECK(machine.read([&](auto& view) {
-    return get_class(view, grown)->ram_mib();
-  }) == 320);
-  CAF_CHECK(row(job).job().largest().peak_memory_bytes() == 9);
-  hold(job, false);
-  CAF_CHECK(!machine.queued(hog));
-  proto::Command resume;
-  *resume.mutable_hold()->add_ids() = job;
-  resume.mutable_hold()->set_resume(true);
-  auto outcome = machine.run(resume);
-  CAF_CHECK(std::ranges::count(outcome.ready(), grown,
-                               [](auto& x) { return x.task_class(); })
-            == 1);
-  machine.cancel(job);
-  CAF_CHECK(row(hog).state() == proto::CANCELLED
-            && row(job).state() == proto::CANCELLED);
 }
 
 CAF_TEST(a pool has its limit whoever leases) {

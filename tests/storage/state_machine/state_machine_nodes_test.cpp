@@ -2,6 +2,7 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "runtime/health/node_message.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "tests/storage/machine.hpp"
 
@@ -165,14 +166,23 @@ CAF_TEST(what changes the list is an event) {
   CAF_CHECK(events(99, 10).empty());
 }
 
-CAF_TEST(only the last events are kept) {
-  proto::Command note;
-  note.mutable_note()->set_text("x");
-  for (auto i = 0; i < 10'005; ++i)
-    m.run(note);
-  auto xs = events(0, 20'000);
-  CAF_REQUIRE_EQUAL(xs.size(), 10'000u);
-  CAF_CHECK_EQUAL(xs.front().number(), 6u);
+CAF_TEST(only the last events are kept and those that triggers still need) {
+  auto oldest_kept = [this](uint32_t format, uint64_t handled) {
+    m.start_over(format);
+    proto::Command x;
+    x.mutable_definition()->set_handled_event(handled);
+    m.run(x);
+    x.mutable_note()->set_text("x");
+    for (auto i = 0; i < 10'005; ++i)
+      m.run(x);
+    auto xs = events(0, 20'000);
+    CAF_REQUIRE(!xs.empty() && xs.front().number() + xs.size() == 10'006);
+    return xs.front().number();
+  };
+  CAF_CHECK(oldest_kept(tables_format, 10'005) == 6);
+  CAF_CHECK(oldest_kept(tables_format, 3) == 4);
+  // Before `backlog_format`, no event waits for the triggers.
+  CAF_CHECK(oldest_kept(counts_format, 3) == 6);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "storage/old_formats.hpp"
 #include "tests/storage/random_entries.hpp"
 #include "tests/storage/table_laws.hpp"
 #include "tests/support/seeds.hpp"
@@ -51,9 +52,8 @@ public:
 
 private:
   static tables_options options(uint32_t dice, uint32_t format) {
-    auto x = test::quick_tables();
+    auto x = test::quick_tables(format);
     x.max_keys = 1 + dice % 60;
-    x.environment.new_format = format;
     return x;
   }
 
@@ -71,10 +71,9 @@ private:
 };
 
 void run(uint32_t seed, int entries) {
-  auto options = test::quick_tables();
-  options.max_keys = 1'000'000; // Never flushes.
   auto format = seed % 2 == 0 ? first_tables_format : tables_format;
-  options.environment.new_format = format;
+  auto options = test::quick_tables(format);
+  options.max_keys = 1'000'000; // Never flushes.
   test::machine steady{options};
   shaky_replica shaky{seed * 31 + 7, format};
   test::random_entries random{seed, steady};

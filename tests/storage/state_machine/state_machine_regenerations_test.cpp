@@ -3,6 +3,7 @@
 
 #include "runtime/health/node_rules.hpp"
 #include "runtime/health/regeneration/regeneration_rules.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/service_tables.hpp"
@@ -170,21 +171,30 @@ CAF_TEST(one at a time of each thing and only of what is healthy) {
 }
 
 CAF_TEST(an instance of a service is asked to leave and its node is not held) {
-  auto epoch = place_service();
-  proto::Command x;
-  auto& row = *x.mutable_regeneration()->mutable_begun();
-  row.set_node("n1");
-  row.set_service("web");
-  auto said = m.run(x).regeneration();
-  CAF_CHECK(!said.has_error());
-  CAF_CHECK_EQUAL(said.row().epoch(), epoch);
-  auto service
-    = m.read([](const table_view& view) { return *get_service(view, "web"); });
-  CAF_CHECK_EQUAL(service.places(0).revision(), 0u);
-  CAF_CHECK(!node("n1").regeneration);
-  CAF_CHECK(m.run(x).regeneration().has_error());
-  row.set_service("other");
-  CAF_CHECK(m.run(x).regeneration().has_error());
+  for (auto format : {adoption_format, tables_format}) {
+    m.start_over(format);
+    enter("n1", 3);
+    auto epoch = place_service();
+    proto::Command x;
+    auto& row = *x.mutable_regeneration()->mutable_begun();
+    row.set_node("n1");
+    row.set_service("web");
+    auto said = m.run(x).regeneration();
+    CAF_CHECK(!said.has_error());
+    CAF_CHECK_EQUAL(said.row().epoch(), epoch);
+    auto service = m.read(
+      [](const table_view& view) { return *get_service(view, "web"); });
+    auto& place = service.places(0);
+    if (format < deploys_format)
+      CAF_CHECK(place.revision() == 0 && place.renewal() == 0);
+    else
+      CAF_CHECK(place.revision() == 1
+                && place.renewal() == proto::RENEW_IN_TURN);
+    CAF_CHECK(!node("n1").regeneration);
+    CAF_CHECK(m.run(x).regeneration().has_error());
+    row.set_service("other");
+    CAF_CHECK(m.run(x).regeneration().has_error());
+  }
 }
 
 CAF_TEST(an instance of a node that is regenerated is left alone) {

@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "storage/old_formats.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "tests/storage/machine.hpp"
 
@@ -22,7 +23,7 @@ proto::ServiceSpec spec_of(const std::string& name) {
 }
 
 struct fixture {
-  fixture() {
+  explicit fixture(uint32_t format = tables_format) : m(format) {
     proto::Command x;
     x.mutable_shard()->add_founders(1);
     m.run(x);
@@ -177,8 +178,30 @@ CAF_TEST(places that are based on something older are refused) {
   CAF_CHECK(is(place(row, {on("n2")}), ec::conflict));
   row.set_changed(0);
   CAF_CHECK(is(place(row, {on("n2")}), ec::invalid_argument));
-  auto again = place(apply(spec_of("a")).row(), {on("n1", 3), on("n1", 3)});
-  CAF_CHECK(is(again, ec::invalid_argument));
+}
+
+CAF_TEST(an instance has at most two places and one before deploys) {
+  auto here = on("n1", 3);
+  auto row = apply(spec_of("a")).row();
+  CAF_CHECK(is(place(row, {here, here, here}), ec::invalid_argument));
+  CAF_CHECK(!place(row, {here, here}).has_error());
+  fixture old{adoption_format};
+  row = old.apply(spec_of("a")).row();
+  CAF_CHECK(is(old.place(row, {here, here}), ec::invalid_argument));
+  CAF_CHECK(!old.place(row, {here}).has_error());
+}
+
+CAF_TEST(before deploys a place follows a revision that only scales) {
+  fixture old{adoption_format};
+  auto spec = spec_of("a");
+  old.place(old.apply(spec).row(), {on("n1")});
+  spec.set_instances(2);
+  auto row = old.apply(spec).row();
+  CAF_CHECK(row.revision() == 2 && row.places(0).revision() == 2);
+  spec.add_command("--fast");
+  row = old.apply(spec).row();
+  CAF_CHECK(row.revision() == 3 && row.places(0).revision() == 2);
+  CAF_CHECK(!row.has_deploy());
 }
 
 CAF_TEST(a service goes when it is removed and has no places) {

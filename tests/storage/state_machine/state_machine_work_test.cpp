@@ -2,8 +2,11 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // Tests what happens to checkpoints, tries and lost time when an attempt ends.
+// Many cases also run with the format that has introduced their rule, because
+// log entries of that format must give the same rows for ever.
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/query/restarting_tasks.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/file_rows.hpp"
@@ -22,12 +25,13 @@ namespace {
 
 struct fixture : test::machine {
   fixture() {
-    use_format(resume_format);
     enrol("n1", 1);
   }
 
+  /// Starts over with the rules of *x*.
   void use_format(uint32_t x) {
-    edit([x](auto& view) { put_format(view, x); });
+    start_over(x);
+    enrol("n1", 1);
   }
 
   /// Submits a task, and starts its first attempt.
@@ -49,7 +53,8 @@ struct fixture : test::machine {
     return "t" + std::string(64, name);
   }
 
-  void save_tree(char name, const proto::CheckpointInfo& info = {}) {
+  void save_tree(char name, const proto::CheckpointInfo& info = {},
+                 uint64_t size = 0) {
     edit([&](auto& view) {
       change_task_files(view, key(id),
                         [&](auto& x) { x.set_next_checkpoint(tree(name)); });
@@ -60,6 +65,7 @@ struct fixture : test::machine {
     x.set_attempt(attempt);
     x.set_version(++version);
     x.set_tree(tree(name));
+    x.set_size(size);
     x.set_keeps_last(true);
     *x.mutable_info() = info;
     x.set_sent_ms(worker_clock_ms);
@@ -207,78 +213,111 @@ CAF_TEST(explicit attempts and final errors keep their meaning) {
   }
 }
 
-CAF_TEST(a failure before a new save falls back once) {
+CAF_TEST(an attempt records where its checkpoint is in the output) {
+  use_format(lasting_changes_format);
   begin();
-  for (auto name : {'a', 'b', 'c', 'c'})
-    save_tree(name);
+  proto::CheckpointInfo info;
+  info.set_output_bytes(7);
+  save_tree('a', info);
   end(proto::NODE_DRAINED);
-  CAF_CHECK(read([&](auto& view) {
-              return get_task_files(view, key(id));
-            }).checkpoint_before()
-            == tree('b'));
-  end(proto::NODE_STOPPED);
-  CAF_CHECK(leased.checkpoint().tree() == tree('c'));
-  for (auto first : {true, false}) {
-    end(proto::ATTEMPT_FAILED);
-    CAF_CHECK(leased.checkpoint().tree() == tree('b'));
-    CAF_CHECK(attempts(id).back().fell_back() == first);
+  CAF_CHECK(!attempts(id).back().has_checkpoint_output());
+  raise_format(safe_defaults_format);
+  save_tree('b', info, 1);
+  for (auto i = 0; i < 2; ++i) {
+    end(proto::NODE_DRAINED);
+    auto mark = attempts(id).back().checkpoint_output();
+    CAF_CHECK(mark.attempt() == 2 && mark.bytes() == 7);
+  }
+  save_tree('c', {}, 1);
+  end(proto::NODE_DRAINED);
+  CAF_CHECK(!attempts(id).back().checkpoint_output().has_bytes());
+}
+
+CAF_TEST(a failure before a new save falls back once) {
+  for (auto format : {fleets_format, offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    for (auto name : {'a', 'b', 'c', 'c'})
+      save_tree(name);
+    end(proto::NODE_DRAINED);
+    CAF_CHECK(read([&](auto& view) {
+                return get_task_files(view, key(id));
+              }).checkpoint_before()
+              == tree('b'));
+    end(proto::NODE_STOPPED);
+    CAF_CHECK(leased.checkpoint().tree() == tree('c'));
+    for (auto first : {true, false}) {
+      end(proto::ATTEMPT_FAILED);
+      // Earlier formats drop the newer checkpoint, and cannot return to it.
+      auto has_older = first || format < offers_format;
+      CAF_CHECK(leased.checkpoint().tree() == tree(has_older ? 'b' : 'c'));
+      CAF_CHECK(attempts(id).back().fell_back() == first);
+    }
   }
 }
 
 CAF_TEST(copies after failures do not defeat the fallback) {
-  use_format(lasting_changes_format);
-  begin();
-  save_tree('a');
-  save_tree('b');
-  end(proto::NODE_DRAINED);
-  CAF_CHECK(fail_with_copy('c') == 'c');
-  CAF_CHECK(fail_with_copy('d') == 'a');
-  CAF_CHECK(row(id).tries() == 2);
-  finish(ending(id, attempt, proto::SUCCEEDED));
-  CAF_CHECK(read([&](auto& view) {
-              return get_task_files(view, key(id));
-            }).ByteSizeLong()
-            == 0);
+  for (auto format : {lasting_changes_format, tables_format}) {
+    use_format(format);
+    begin();
+    save_tree('a');
+    save_tree('b');
+    end(proto::NODE_DRAINED);
+    CAF_CHECK(fail_with_copy('c') == 'c');
+    CAF_CHECK(fail_with_copy('d') == 'a');
+    CAF_CHECK(row(id).tries() == 2);
+    finish(ending(id, attempt, proto::SUCCEEDED));
+    CAF_CHECK(read([&](auto& view) {
+                return get_task_files(view, key(id));
+              }).ByteSizeLong()
+              == 0);
+  }
 }
 
 CAF_TEST(without a checkpoint a task goes on from copies while they change) {
-  use_format(lasting_changes_format);
-  proto::RetryPolicy often;
-  often.set_attempts(10);
-  begin(often);
-  now_ms += 60'000;
-  CAF_CHECK(fail_with_copy('a') == 'a' && fail_with_copy('b') == 'b');
-  end(proto::ATTEMPT_FAILED);
-  CAF_CHECK(!leased.has_checkpoint());
-  CAF_CHECK(fail_with_copy('c') == 'b'); // It has more work.
-  save_tree('d');
-  end(proto::ATTEMPT_FAILED);
-  CAF_CHECK(leased.checkpoint().tree() == tree('d'));
+  for (auto format : {lasting_changes_format, tables_format}) {
+    use_format(format);
+    proto::RetryPolicy often;
+    often.set_attempts(10);
+    begin(often);
+    now_ms += 60'000;
+    CAF_CHECK(fail_with_copy('a') == 'a' && fail_with_copy('b') == 'b');
+    end(proto::ATTEMPT_FAILED);
+    CAF_CHECK(!leased.has_checkpoint());
+    CAF_CHECK(fail_with_copy('c') == 'b'); // It has more work.
+    save_tree('d');
+    end(proto::ATTEMPT_FAILED);
+    CAF_CHECK(leased.checkpoint().tree() == tree('d'));
+  }
 }
 
 CAF_TEST(without periodic copies only a retry uses the files of a failure) {
-  use_format(lasting_changes_format);
-  begin();
-  for (auto name : {'a', 'b', 'c'}) {
-    now_ms += int64_t{name} * 1'000;
-    CAF_CHECK(fail_with_copy(name, true) == '-');
+  for (auto format : {lasting_changes_format, tables_format}) {
+    use_format(format);
+    begin();
+    for (auto name : {'a', 'b', 'c'}) {
+      now_ms += int64_t{name} * 1'000;
+      CAF_CHECK(fail_with_copy(name, true) == '-');
+    }
+    proto::Command command;
+    command.set_by("");
+    *command.mutable_retry()->add_ids() = id;
+    run(command);
+    CAF_CHECK(lease(id, 4).checkpoint().tree() == tree('c'));
   }
-  proto::Command command;
-  command.set_by("");
-  *command.mutable_retry()->add_ids() = id;
-  run(command);
-  CAF_CHECK(lease(id, 4).checkpoint().tree() == tree('c'));
 }
 
 CAF_TEST(the work between the two checkpoints counts as lost) {
-  use_format(sharing_format);
-  begin();
-  save_tree('a');
-  now_ms += 7'000;
-  save_tree('b');
-  end(proto::NODE_DRAINED);
-  end(proto::ATTEMPT_FAILED);
-  CAF_CHECK(attempts(id).back().lost_ms() == 7'000);
+  for (auto format : {sharing_format, tables_format}) {
+    use_format(format);
+    begin();
+    save_tree('a');
+    now_ms += 7'000;
+    save_tree('b');
+    end(proto::NODE_DRAINED);
+    end(proto::ATTEMPT_FAILED);
+    CAF_CHECK(attempts(id).back().lost_ms() == 7'000);
+  }
 }
 
 CAF_TEST(a failure after a new save keeps it and a fresh retry drops all) {
@@ -303,12 +342,23 @@ CAF_TEST(a regeneration that saves nothing new is the last automatic one) {
   begin();
   for (auto is_new : {true, false}) {
     save_text("a");
-    end(proto::TASK_REGENERATED);
+    auto x = failure(proto::TASK_REGENERATED);
+    x.mutable_regeneration()->set_cause(proto::LIMIT);
+    end(x);
     CAF_CHECK(leased.is_left_alone() != is_new);
     CAF_CHECK(regenerations().back().outcome()
               == (is_new ? proto::REGENERATED : proto::NOT_CURED));
   }
   CAF_CHECK(row(id).tries() == 0 && regenerations().back().attempt() == 2);
+}
+
+CAF_TEST(one without a known cause counts only in earlier formats) {
+  for (auto format : {fleets_format, offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    end(proto::TASK_REGENERATED);
+    CAF_CHECK(leased.is_left_alone() == (format < offers_format));
+  }
 }
 
 CAF_TEST(one that a user asked for costs nothing) {
@@ -340,80 +390,90 @@ CAF_TEST(an earlier format gets the rows that earlier versions write) {
 }
 
 CAF_TEST(time is lost from when the files were written) {
-  use_format(offers_format);
-  begin();
-  now_ms += 60'000;
-  proto::CheckpointInfo info;
-  info.set_written_ms(worker_clock_ms - 9'000);
-  save_tree('a', info);
-  end(proto::NODE_DRAINED);
-  CAF_CHECK_EQUAL(attempts(id).back().lost_ms(), 9'000u);
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    now_ms += 60'000;
+    proto::CheckpointInfo info;
+    info.set_written_ms(worker_clock_ms - 9'000);
+    save_tree('a', info);
+    end(proto::NODE_DRAINED);
+    CAF_CHECK_EQUAL(attempts(id).back().lost_ms(), 9'000u);
+  }
 }
 
 CAF_TEST(a task returns to the newer checkpoint if the older fails too) {
-  use_format(offers_format);
-  proto::RetryPolicy often;
-  often.set_attempts(10);
-  for (auto is_orderly : {false, true}) {
-    begin(often);
-    proto::CheckpointInfo info;
-    info.set_is_orderly(is_orderly);
-    save_tree('a', info);
-    save_tree('b', info);
-    end(proto::NODE_DRAINED);
-    std::string starts;
-    for (auto i = 0; i < 6; ++i) {
-      starts += leased.checkpoint().tree().back();
-      end(proto::ATTEMPT_FAILED);
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    proto::RetryPolicy often;
+    often.set_attempts(10);
+    for (auto is_orderly : {false, true}) {
+      begin(often);
+      proto::CheckpointInfo info;
+      info.set_is_orderly(is_orderly);
+      save_tree('a', info);
+      save_tree('b', info);
+      end(proto::NODE_DRAINED);
+      std::string starts;
+      for (auto i = 0; i < 6; ++i) {
+        starts += leased.checkpoint().tree().back();
+        end(proto::ATTEMPT_FAILED);
+      }
+      CAF_CHECK_EQUAL(starts, is_orderly ? "bbabba" : "babbab");
     }
-    CAF_CHECK_EQUAL(starts, is_orderly ? "bbabba" : "babbab");
   }
 }
 
 CAF_TEST(a failure from newer files on the node blames no checkpoint) {
-  use_format(offers_format);
-  begin();
-  save_tree('a');
-  save_tree('b');
-  end(proto::NODE_DRAINED);
-  auto x = failure(proto::ATTEMPT_FAILED);
-  x.mutable_taken_over()->set_attempt(1);
-  x.mutable_taken_over()->set_is_ahead(true);
-  end(x);
-  CAF_CHECK(leased.checkpoint().tree() == tree('b'));
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    save_tree('a');
+    save_tree('b');
+    end(proto::NODE_DRAINED);
+    auto x = failure(proto::ATTEMPT_FAILED);
+    x.mutable_taken_over()->set_attempt(1);
+    x.mutable_taken_over()->set_is_ahead(true);
+    end(x);
+    CAF_CHECK(leased.checkpoint().tree() == tree('b'));
+  }
 }
 
 CAF_TEST(
   a command that continues uses a try unless its restart files have changed) {
-  use_format(offers_format);
-  begin();
-  proto::CheckpointInfo info;
-  for (auto name : {'a', 'b', 'c', 'd'}) {
-    info.set_digest(static_cast<uint64_t>(name));
-    save_tree(name, info);
-    CAF_CHECK(finish(failure(proto::CONTINUED)).due_ms() == 0);
-    lease(id, ++attempt);
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    proto::CheckpointInfo info;
+    for (auto name : {'a', 'b', 'c', 'd'}) {
+      info.set_digest(static_cast<uint64_t>(name));
+      save_tree(name, info);
+      CAF_CHECK(finish(failure(proto::CONTINUED)).due_ms() == 0);
+      lease(id, ++attempt);
+    }
+    CAF_CHECK(row(id).tries() == 0);
+    save_tree('e', info); // Only its outputs differ.
+    end(proto::CONTINUED);
+    CAF_CHECK(row(id).tries() == 1);
   }
-  CAF_CHECK(row(id).tries() == 0);
-  save_tree('e', info); // Only its outputs differ.
-  end(proto::CONTINUED);
-  CAF_CHECK(row(id).tries() == 1);
 }
 
 CAF_TEST(an offer counts until a later attempt has saved) {
-  use_format(offers_format);
-  enrol("n2", 1);
-  begin();
-  now_ms += 5'000;
-  CAF_CHECK(!offer(1, true));
-  finish(failure(proto::LEASE_EXPIRED));
-  CAF_CHECK(!offer(1, true, "n2"));
-  CAF_CHECK(offer(1, true) && leased.reusable_from() == 1);
-  CAF_CHECK(attempts(id).front().lost_ms() == 0);
-  save_text("a");
-  finish(failure(proto::NODE_GONE));
-  CAF_CHECK(!offer(1, false));
-  CAF_CHECK(offer(2, false) && leased.reusable_from() == 2);
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    enrol("n2", 1);
+    begin();
+    now_ms += 5'000;
+    CAF_CHECK(!offer(1, true));
+    finish(failure(proto::LEASE_EXPIRED));
+    CAF_CHECK(!offer(1, true, "n2"));
+    CAF_CHECK(offer(1, true) && leased.reusable_from() == 1);
+    CAF_CHECK(attempts(id).front().lost_ms() == 0);
+    save_text("a");
+    finish(failure(proto::NODE_GONE));
+    CAF_CHECK(!offer(1, false));
+    CAF_CHECK(offer(2, false) && leased.reusable_from() == 2);
+  }
 }
 
 CAF_TEST(a command whose assignment was taken for lost can be offered) {
@@ -423,142 +483,158 @@ CAF_TEST(a command whose assignment was taken for lost can be offered) {
   lost.set_started(false);
   finish(lost);
   CAF_CHECK(!offer(1, true));
-  use_format(lasting_changes_format);
+  raise_format(lasting_changes_format);
   CAF_CHECK(!offer(1, false));
   CAF_CHECK(offer(1, true) && leased.reusable_from() == 1);
 }
 
 CAF_TEST(a cancelled task uses an offer after a retry unless that is fresh) {
-  use_format(offers_format);
-  for (auto is_fresh : {false, true}) {
-    begin();
-    finish(failure(proto::NODE_GONE));
-    cancel(id);
-    CAF_CHECK(!offer(1, false));
-    proto::Command command;
-    *command.mutable_retry()->add_ids() = id;
-    command.mutable_retry()->set_fresh(is_fresh);
-    run(command);
-    CAF_CHECK(offer(1, false) != is_fresh);
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    for (auto is_fresh : {false, true}) {
+      begin();
+      finish(failure(proto::NODE_GONE));
+      cancel(id);
+      CAF_CHECK(!offer(1, false));
+      proto::Command command;
+      *command.mutable_retry()->add_ids() = id;
+      command.mutable_retry()->set_fresh(is_fresh);
+      run(command);
+      CAF_CHECK(offer(1, false) != is_fresh);
+    }
   }
 }
 
 CAF_TEST(a late success ends a waiting task once and keeps its outputs) {
-  use_format(offers_format);
-  begin();
-  edit([&](auto& view) {
-    change_task_files(view, key(id), [](auto& x) {
-      x.mutable_outputs()->set_id(tree('o'));
-      x.set_outputs_attempt(1);
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    edit([&](auto& view) {
+      change_task_files(view, key(id), [](auto& x) {
+        x.mutable_outputs()->set_id(tree('o'));
+        x.set_outputs_attempt(1);
+      });
     });
-  });
-  finish(failure(proto::LEASE_EXPIRED));
-  auto x = ending(id, 1, proto::SUCCEEDED);
-  CAF_CHECK(finish(x).fenced());
-  x.set_may_be_late(true);
-  CAF_CHECK(finish(x).state() == proto::SUCCEEDED);
-  CAF_CHECK(finish(x).fenced() && attempts(id).back().continues() == 1);
-  CAF_CHECK(read([&](auto& view) {
-              return get_task_files(view, key(id));
-            }).outputs_attempt()
-            == 2);
+    finish(failure(proto::LEASE_EXPIRED));
+    auto x = ending(id, 1, proto::SUCCEEDED);
+    CAF_CHECK(finish(x).fenced());
+    x.set_may_be_late(true);
+    CAF_CHECK(finish(x).state() == proto::SUCCEEDED);
+    CAF_CHECK(finish(x).fenced() && attempts(id).back().continues() == 1);
+    CAF_CHECK(read([&](auto& view) {
+                return get_task_files(view, key(id));
+              }).outputs_attempt()
+              == 2);
+  }
 }
 
 CAF_TEST(a task waits for the node that has its work until that is written off) {
-  use_format(offers_format);
-  begin();
-  auto x = failure(proto::NODE_STOPPED);
-  x.set_has_unsaved_work(true);
-  x.set_node_wait_ms(60'000);
-  CAF_CHECK(finish(x).due_ms() == now_ms + 60'000);
-  proto::Command command;
-  *command.mutable_wake() = read(
-    [&](auto& view) { return end_waits_for(view, {"n1"}, now_ms + 60'000); });
-  run(command);
-  CAF_CHECK(queued(id));
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    auto x = failure(proto::NODE_STOPPED);
+    x.set_has_unsaved_work(true);
+    x.set_node_wait_ms(60'000);
+    CAF_CHECK(finish(x).due_ms() == now_ms + 60'000);
+    proto::Command command;
+    *command.mutable_wake() = read([&](auto& view) {
+      return end_waits_for(view, {"n1"}, now_ms + 60'000,
+                           [](auto&) { return true; });
+    });
+    run(command);
+    CAF_CHECK(queued(id));
+  }
 }
 
 CAF_TEST(status names a task that keeps restarting without progress) {
-  use_format(offers_format);
-  begin();
-  for (uint32_t i = 0; i < min_futile_restarts; ++i) {
+  for (auto format : {offers_format, tables_format}) {
+    use_format(format);
+    begin();
+    for (uint32_t i = 0; i < min_futile_restarts; ++i) {
+      CAF_CHECK_EQUAL(warnings(), "");
+      end(proto::NODE_STOPPED);
+    }
+    CAF_CHECK(warnings().starts_with("task 1.1.1 has restarted 3 times"));
+    save_text("a");
     CAF_CHECK_EQUAL(warnings(), "");
     end(proto::NODE_STOPPED);
+    CAF_CHECK(row(id).futile_restarts() == 0);
   }
-  CAF_CHECK(warnings().starts_with("task 1.1.1 has restarted 3 times"));
-  save_text("a");
-  CAF_CHECK_EQUAL(warnings(), "");
-  end(proto::NODE_STOPPED);
-  CAF_CHECK(row(id).futile_restarts() == 0);
 }
 
 CAF_TEST(status notes a task that keeps continuing from restart files) {
-  use_format(dependencies_format);
-  begin();
-  auto notes = [&] {
-    proto::CountsReply out;
-    read([&](auto& view) {
-      note_continuing_tasks(view, {{key(id), attempt}}, out);
-    });
-    return out.concerns();
-  };
-  for (uint32_t i = 0; i < many_continuations; ++i) {
+  for (auto format : {dependencies_format, tables_format}) {
+    use_format(format);
+    begin();
+    auto notes = [&] {
+      proto::CountsReply out;
+      read([&](auto& view) {
+        note_continuing_tasks(view, {{key(id), attempt}}, out);
+      });
+      return out.concerns();
+    };
+    for (uint32_t i = 0; i < many_continuations; ++i) {
+      CAF_CHECK(notes().empty());
+      save_tree(i % 2 == 0 ? 'a' : 'b');
+      end(i % 3 == 0 ? proto::CONTINUED : proto::ATTEMPT_TIMEOUT);
+    }
+    CAF_REQUIRE_EQUAL(notes().size(), 1);
+    CAF_CHECK(notes()[0].weight() == proto::Concern::NOTICE);
+    CAF_CHECK(notes()[0].text().starts_with("task 1.1.1 continued"));
+    CAF_CHECK(!notes()[0].product().empty());
+    CAF_CHECK(row(id).tries() == 0);
+    // A program that sends a checkpoint has chosen what counts as progress.
+    save_text("step 11");
     CAF_CHECK(notes().empty());
-    save_tree(i % 2 == 0 ? 'a' : 'b');
-    end(i % 3 == 0 ? proto::CONTINUED : proto::ATTEMPT_TIMEOUT);
   }
-  CAF_REQUIRE_EQUAL(notes().size(), 1);
-  CAF_CHECK(notes()[0].weight() == proto::Concern::NOTICE);
-  CAF_CHECK(notes()[0].text().starts_with("task 1.1.1 continued"));
-  CAF_CHECK(!notes()[0].product().empty());
-  CAF_CHECK(row(id).tries() == 0);
-  // A program that sends a checkpoint has chosen what counts as progress.
-  save_text("step 11");
-  CAF_CHECK(notes().empty());
 }
 
 CAF_TEST(retry_on decides which ends another attempt may follow) {
-  use_format(dependencies_format);
-  auto restarts = [&](proto::RetryOn rule, proto::Reason why, bool started) {
-    proto::RetryPolicy policy;
-    policy.set_attempts(3);
-    policy.set_retry_on(rule);
-    begin(policy);
-    auto x = ending(id, 1, proto::FAILED);
-    x.set_reason(why);
-    x.set_started(started);
-    finish(x);
-    return row(id).state() == proto::WAITING;
-  };
-  for (auto why : {proto::NODE_GONE, proto::LEASE_EXPIRED, proto::NODE_DRAINED,
-                   proto::NODE_STOPPED}) {
-    CAF_CHECK(restarts(proto::RETRY_ON_LOSS, why, true));
-    CAF_CHECK(!restarts(proto::RETRY_NEVER, why, true));
+  for (auto format : {dependencies_format, tables_format}) {
+    use_format(format);
+    auto restarts = [&](proto::RetryOn rule, proto::Reason why, bool started) {
+      proto::RetryPolicy policy;
+      policy.set_attempts(3);
+      policy.set_retry_on(rule);
+      begin(policy);
+      auto x = ending(id, 1, proto::FAILED);
+      x.set_reason(why);
+      x.set_started(started);
+      finish(x);
+      return row(id).state() == proto::WAITING;
+    };
+    for (auto why : {proto::NODE_GONE, proto::LEASE_EXPIRED,
+                     proto::NODE_DRAINED, proto::NODE_STOPPED}) {
+      CAF_CHECK(restarts(proto::RETRY_ON_LOSS, why, true));
+      CAF_CHECK(!restarts(proto::RETRY_NEVER, why, true));
+    }
+    for (auto why : {proto::Reason{}, proto::STALLED, proto::ATTEMPT_TIMEOUT}) {
+      CAF_CHECK(restarts(proto::RETRY_ON_FAILURE, why, true));
+      CAF_CHECK(!restarts(proto::RETRY_ON_LOSS, why, true));
+    }
+    // A lost node may have started the attempt without reporting it.
+    CAF_CHECK(!restarts(proto::RETRY_NEVER, proto::LEASE_EXPIRED, false));
+    CAF_CHECK(restarts(proto::RETRY_NEVER, proto::REFUSED_BY_NODE, false));
   }
-  for (auto why : {proto::Reason{}, proto::STALLED, proto::ATTEMPT_TIMEOUT}) {
-    CAF_CHECK(restarts(proto::RETRY_ON_FAILURE, why, true));
-    CAF_CHECK(!restarts(proto::RETRY_ON_LOSS, why, true));
-  }
-  // A lost node may have started the attempt without reporting it.
-  CAF_CHECK(!restarts(proto::RETRY_NEVER, proto::LEASE_EXPIRED, false));
-  CAF_CHECK(restarts(proto::RETRY_NEVER, proto::REFUSED_BY_NODE, false));
 }
 
 CAF_TEST(an attempt timeout is no try if the attempt has saved something new) {
-  use_format(dependencies_format);
-  proto::RetryPolicy policy;
-  policy.set_attempts(1);
-  begin(policy);
-  auto time_out = [&] {
-    save_text("state");
-    auto x = ending(id, attempt, proto::FAILED);
-    x.set_reason(proto::ATTEMPT_TIMEOUT);
-    finish(x);
-    return row(id).state();
-  };
-  CAF_CHECK(time_out() == proto::WAITING);
-  lease(id, ++attempt);
-  CAF_CHECK(time_out() == proto::FAILED);
+  for (auto format : {dependencies_format, tables_format}) {
+    use_format(format);
+    proto::RetryPolicy policy;
+    policy.set_attempts(1);
+    begin(policy);
+    auto time_out = [&] {
+      save_text("state");
+      auto x = ending(id, attempt, proto::FAILED);
+      x.set_reason(proto::ATTEMPT_TIMEOUT);
+      finish(x);
+      return row(id).state();
+    };
+    CAF_CHECK(time_out() == proto::WAITING);
+    lease(id, ++attempt);
+    CAF_CHECK(time_out() == proto::FAILED);
+  }
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -62,6 +62,7 @@ class Template:
 
     def __init__(self, client: Client, python: str, options: Mapping[str, object]) -> None:
         self.gateways, self.python = client._gateways, python
+        # The cluster recognises this command: see runtime/worker/folder_rules.cpp.
         self.given = command_spec([python, f"{remote.HOME}/call.py", VERSION], options)
         self.given.setdefault("product", client._product or "")
         self.key: str = self.given.pop("idempotencyKey", "")

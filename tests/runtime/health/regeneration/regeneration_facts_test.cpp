@@ -23,6 +23,7 @@ struct fixture {
   void enter(const std::string& name, std::vector<std::string> labels) {
     proto::NodeCard card;
     card.set_worker(true);
+    card.add_service_classes("bank");
     for (auto& x : labels)
       card.add_labels(x);
     auto& x = nodes.emplace_back();

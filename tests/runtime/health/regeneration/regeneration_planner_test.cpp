@@ -166,9 +166,6 @@ CAF_TEST(a node gets no older than was planned) {
   CAF_CHECK_EQUAL(wears().size(), 1u);
   word.set_age_ms(most - 1);
   CAF_CHECK(wears().empty());
-  // An older peer does not report its age.
-  word.clear_age_ms();
-  CAF_CHECK(wears().empty());
 }
 
 CAF_TEST(nodes that began together do not end together) {
