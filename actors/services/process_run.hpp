@@ -84,6 +84,8 @@ struct process_run_options {
   std::chrono::milliseconds save_pause{1'000};
   /// Time from its signal until it counts as slow to stop.
   std::chrono::milliseconds slow_stop{2'000};
+  /// Whether its inputs are checked in a separate thread; off in tests.
+  bool threads = true;
 };
 
 /// The state of PROCESS_RUN: a command that serves HTTP on a loopback port, or

@@ -33,9 +33,13 @@ void process_run_state::begin_checks() {
   if (spec.working_folder().empty() && written.empty()
       && now >= next_input_check) {
     next_input_check = now + std::chrono::seconds{10};
-    std::ignore = run_in_own_thread([to = self->address(), at = *folders] {
+    auto check = [to = self->address(), at = *folders] {
       send_if_alive(to, inputs_checked{at.find_modified_input()});
-    });
+    };
+    if (options.threads)
+      std::ignore = run_in_own_thread(check);
+    else
+      check();
   }
   if (spec.health_command().empty())
     return;

@@ -283,6 +283,7 @@ instance_actor service_host_state::spawn(instance_start x,
       how.files = line->access(how.cancel);
     }
     how.save_patience = options.save_patience;
+    how.threads = options.threads;
     return caf::actor_cast<instance_actor>(
       self->spawn(process_run, std::move(how)));
   }

@@ -113,7 +113,7 @@ struct service_host_options {
   /// Clock for leases. Defaults to the actor's clock, which stands still while
   /// the machine is suspended.
   std::function<std::chrono::nanoseconds()> boot_time{};
-  /// Whether native services have threads of their own; off in tests.
+  /// Whether instances use separate threads; off in tests.
   bool threads = true;
 };
 

@@ -105,6 +105,7 @@ struct fixture : test_coordinator_fixture<> {
     options.folder = folder.path() / "services";
     options.term_grace = 3s;
     options.homes = folder.path() / "homes";
+    options.threads = false;
   }
 
   ~fixture() override {
