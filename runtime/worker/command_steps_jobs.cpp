@@ -193,9 +193,11 @@ void command_steps::on_checkpoint_read(command_step& step,
                      job_checkpoint_source_ == checkpoint_source::replay});
   has_skipped_checkpoint_ = is_large && is_success();
   if (is_large && !is_success()) {
-    next_upload_at_ = step.now
-                      + std::min<time_point::duration>(step.now - started_at_,
-                                                       upload_interval);
+    // A gang cannot store a checkpoint later; see `name_for_gang`.
+    if (!stores_parts())
+      next_upload_at_ = step.now
+                        + std::min<time_point::duration>(step.now - started_at_,
+                                                         upload_interval);
     begin_job(step, command_job::store_checkpoint);
   }
   if (round_.step() == proto::CopyRound::COPYING) {

@@ -41,9 +41,9 @@ struct running_rank {
     step.now += 1min;
   }
 
-  void order(CopyRound::Step next) {
+  void order(CopyRound::Step next, uint64_t number = 7) {
     CopyRound x;
-    x.set_number(7);
+    x.set_number(number);
     x.set_step(next);
     steps->on_round_order(step, x);
   }
@@ -156,4 +156,18 @@ CAF_TEST(a checkpoint that is named just before the exit is stored) {
   x.steps->on_checkpoint_read(x.step, std::nullopt, {}, true);
   CAF_CHECK(x.steps->job() == command_job::store_checkpoint);
   CAF_CHECK(x.steps->part().ending() == proto::RankPart::STOPPED);
+}
+
+CAF_TEST(a checkpoint is saved even if it follows another at once) {
+  running_rank x{0, false};
+  for (uint64_t number = 7; number < 10; ++number) {
+    x.steps->on_checkpoint_named(x.step, false);
+    CAF_REQUIRE(x.reported().step() == CopyRound::WANTED);
+    x.order(CopyRound::PAUSED, number);
+    x.order(CopyRound::COPYING, number);
+    x.steps->on_checkpoint_read(x.step, std::nullopt, {}, true);
+    CAF_REQUIRE(x.steps->job() == command_job::store_checkpoint);
+    x.end_job(CopyRound::DONE);
+    x.tick_after(1s);
+  }
 }
