@@ -72,6 +72,8 @@ void command_steps::on_round_order(command_step& step, const CopyRound& order) {
       return on_tick(step);
     step.add(command_actions::pause{true});
     enter_round(step, CopyRound::COPYING);
+    if (writes_)
+      writes_->record_copy();
     auto has_named = std::exchange(unread_, checkpoint_source::none)
                      != checkpoint_source::none;
     begin_job(step, has_named ? command_job::read_checkpoint
@@ -85,7 +87,7 @@ void command_steps::on_round_order(command_step& step, const CopyRound& order) {
     round_.set_number(order.number());
     if (has_end())
       return enter_round(step, CopyRound::STORED);
-    if (writes_ && writes_->is_in_write(step.now))
+    if (writes_ && writes_->delays_gang(step.now))
       return enter_round(step, CopyRound::GIVEN_UP);
     step.add(command_actions::pause{true});
     enter_round(step, CopyRound::PAUSED);

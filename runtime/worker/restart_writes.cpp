@@ -40,6 +40,13 @@ bool restart_writes::record_poll(time_point now,
   return true;
 }
 
+bool restart_writes::delays_gang(time_point now) {
+  if (!is_in_write(now))
+    return false;
+  first_awaited_write_ = first_awaited_write_.value_or(writes_);
+  return writes_ < *first_awaited_write_ + max_awaited_writes;
+}
+
 restart_writes::time_point restart_writes::end_of_wait(time_point now,
                                                        time_point limit) const {
   auto give_up_at = last_write_ + 2 * interval();

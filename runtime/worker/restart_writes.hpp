@@ -28,6 +28,8 @@ public:
   /// Maximum wait for a command whose interval is not known.
   static constexpr std::chrono::minutes max_first_wait{15};
 
+  static constexpr uint64_t max_awaited_writes = 3;
+
   explicit restart_writes(time_point started)
     : started_(started),
       last_write_(started) {}
@@ -41,6 +43,16 @@ public:
   bool is_in_write(time_point now) const {
     return writing_since_ && !is_most_of_run(*writing_since_, now)
            && now < *writing_since_ + max_first_wait;
+  }
+
+  /// Like `is_in_write`, for a rank that is asked to pause for a copy. Ranks
+  /// that write often are rarely all idle at once, so each delays a copy for at
+  /// most `max_awaited_writes`.
+  bool delays_gang(time_point now);
+
+  /// Records that the rank begins a copy.
+  void record_copy() {
+    first_awaited_write_.reset();
   }
 
   /// Returns when a drain that begins *now* gives up waiting; at most *limit*.
@@ -71,6 +83,9 @@ private:
   bool has_constantly_written_files_ = false;
 
   uint64_t writes_ = 0;
+
+  /// The value of `writes_` when the rank first delayed its next copy.
+  std::optional<uint64_t> first_awaited_write_;
 
   time_point last_write_;
 

@@ -171,3 +171,25 @@ CAF_TEST(a checkpoint is saved even if it follows another at once) {
     x.tick_after(1s);
   }
 }
+
+CAF_TEST(a rank delays a copy for a long write but not for many short ones) {
+  running_rank x{1, true};
+  uint64_t number = 0;
+  auto joins_after_poll = [&](const std::vector<std::string>& busy) {
+    x.step.now += 400ms;
+    x.steps->on_files_polled(x.step, busy);
+    x.order(CopyRound::PAUSED, ++number);
+    return x.reported().step() == CopyRound::PAUSED;
+  };
+  for (auto copies = 0; copies < 2; ++copies) {
+    for (uint64_t writes = 0; writes < restart_writes::max_awaited_writes;
+         ++writes) {
+      for (auto polls = 0; polls < 10; ++polls)
+        CAF_CHECK(!joins_after_poll({"state"}));
+      x.steps->on_files_polled(x.step, {});
+    }
+    CAF_REQUIRE(joins_after_poll({"state"}));
+    x.order(CopyRound::COPYING, number);
+    x.end_job();
+  }
+}
