@@ -150,7 +150,8 @@ result<> store_outputs_part(const file_access& how, const attempt_context& at,
                             const proto::TaskFiles& files,
                             const std::vector<scanned_file>& xs,
                             std::optional<manifest>& merged) {
-  // The list marks the folder as that of a rank, so it must exist.
+  // The list marks the folder as that of a rank, which is kept for a corrected
+  // output. On a full disk, the upload matters more.
   if (std::error_code ignored; !exists(at.folder / began_entry, ignored))
     std::ignore = write_internal_file(at.folder / began_entry, "");
   manifest began;

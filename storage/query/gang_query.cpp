@@ -25,6 +25,12 @@ void describe_rank_end(proto::Attempt x, proto::Gang::Rank& out) {
   out.set_cause(cause_in_attempt({}, x, describe_failure(x)).text());
 }
 
+/// Returns whether one rank has caused the end of an attempt. A missing output
+/// is only noticed by the rank that ends last.
+bool has_culprit(const proto::Attempt& x) {
+  return x.has_deciding_rank() && x.error().code() != "missing_output";
+}
+
 } // namespace
 
 void add_ranks(const table_view& view, const task_id& id,
@@ -35,11 +41,11 @@ void add_ranks(const table_view& view, const task_id& id,
     = is_leased ? row.gang().nodes() : static_cast<uint32_t>(last.nodes_size());
   if (count == 0)
     return;
-  if (row.gang().has_deciding_end() || last.has_deciding_rank())
+  if (row.gang().has_deciding_end() || has_culprit(last))
     out.set_deciding_rank(is_leased ? row.gang().deciding_rank()
                                     : last.deciding_rank());
   // The record of rank 0 has the outcome of the whole gang.
-  if (last.deciding_rank() > 0) {
+  if (has_culprit(last) && last.deciding_rank() > 0) {
     last.set_reason(proto::RANK_STOPPED);
     last.mutable_error()->set_message("it ended with the gang");
   }
@@ -58,7 +64,7 @@ std::optional<proto::Cause>
 cause_in_gang(const table_view& view, const task_id& id,
               const proto::TaskRow& row, const proto::Attempt& x) {
   auto number = x.deciding_rank();
-  if (!x.has_deciding_rank() || std::cmp_greater_equal(number, x.nodes_size()))
+  if (!has_culprit(x) || std::cmp_greater_equal(number, x.nodes_size()))
     return std::nullopt;
   auto ranks = ranks_of(id, row, number + 1);
   auto own = number < ranks.size()

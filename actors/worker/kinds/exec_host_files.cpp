@@ -178,14 +178,16 @@ result<> prepare_environment(preparation x, const file_access& how,
 }
 
 /// Says what a command has written in place of a missing output.
+/// @param paths Empty for a rank, which does not know the files of the others.
 std::string describe_unnamed(const task_id& id,
                              const std::vector<std::string>& paths) {
-  std::string out = "; it wrote ";
+  std::string out;
   for (size_t i = 0; i < std::min(paths.size(), max_listed_files); ++i)
-    out += (i > 0 ? ", " : "") + in_quotes(paths[i]);
+    out += (i > 0 ? ", " : "; it wrote ") + in_quotes(paths[i]);
   return out + (paths.size() > max_listed_files ? " and more" : "")
-         + "; to store one of these without running it again: coppice retry "
-         + to_string(id) + " --output NAME";
+         + "; to store " + (paths.empty() ? "another file" : "one of these")
+         + " without running it again: coppice retry " + to_string(id)
+         + " --output NAME";
 }
 
 /// @pre *done* has a failure.
@@ -201,7 +203,7 @@ proto::FinishCommand::Item end_without_outputs(const run_start& start,
   if (is_beyond_limits(why))
     text += "; 'coppice get " + to_string(start.key.task)
             + "' fetches them from the node";
-  else if (has_others)
+  else if (has_others || (start.rank && is_missing_output(why)))
     text += describe_unnamed(id, done.unnamed_files);
   auto end = is_missing_output(why)
                ? failed("missing_output", text)

@@ -106,6 +106,8 @@ def files_of_all_ranks_count(binary, folder, port):
         # Rank 0 leaves an empty folder.
         x.run("run", "--follow", "--name=empty", "--nodes=2", "--output=b", "--", "sh", "-c",
               "[ $COPPICE_RANK = 0 ] || echo $COPPICE_ATTEMPT >a")
+        cause = x.task("empty")["cause"]
+        assert "rank" not in cause and "--output NAME" in cause, cause
         x.ask("retry", "empty", "--output=a")
         x.ask("watch", "empty")
         x.ask("get", "empty", "--to", x.work)
