@@ -440,4 +440,14 @@ CAF_TEST(ten failures on a full disk are no tries) {
   CAF_CHECK(state(id) == proto::FAILED);
 }
 
+CAF_TEST(other cpus change the work of an MPI job only) {
+  for (auto is_mpi : {false, true}) {
+    auto spec = command(R"({"exec": {"nodes": 2}})");
+    spec.mutable_exec()->set_mpi(is_mpi);
+    auto made
+      = unwrap(plan(submit(spec), R"({"exec": {"resources": {"cpus": 2}}})"));
+    CAF_CHECK(made.command.change().items(0).keeps_key() != is_mpi);
+  }
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -65,7 +65,7 @@ first = int(latest.read_text()) if latest.exists() else 0
 if first:
     dcp.load(saved, checkpoint_id=f"epoch-{first}")
     set_state_dict(model, optimiser, model_state_dict=saved["model"], optim_state_dict=saved["optimiser"])
-for epoch in range(first + 1, 15):
+for epoch in range(first + 1, 41):
     torch.manual_seed(1000 * epoch + dist.get_rank())
     for _ in range(20):
         x = torch.randn(64, 100)
@@ -79,7 +79,7 @@ for epoch in range(first + 1, 15):
     dist.barrier()
     shutil.rmtree(f"epoch-{epoch - 2}", ignore_errors=True)
     print("epoch", epoch, flush=True)
-    time.sleep(2)  # Stands for more work. A periodic copy waits until the writing has ended.
+    time.sleep(0.5)  # Leaves time for the faults.
 weights = [x.full_tensor().tolist() for x in model.parameters()]
 if dist.get_rank() == 0:
     pathlib.Path("weights").write_text(repr(weights))
