@@ -194,7 +194,6 @@ private:
   }
 
   void set_signature(const access_keys& keys) {
-
     set(CURLOPT_USERNAME, keys.id.c_str());
     set(CURLOPT_PASSWORD, keys.secret.c_str());
     if (!keys.ca_bundle.empty())
@@ -212,6 +211,7 @@ private:
     set(CURLOPT_WRITEFUNCTION, &exchange::receive);
     if (call_.what != call::verb::put)
       return;
+    add_header(checksum_header(call_.hash));
     set(CURLOPT_UPLOAD, 1L);
     set(CURLOPT_UPLOAD_BUFFERSIZE, 512L << 10);
     set(CURLOPT_INFILESIZE_LARGE, static_cast<curl_off_t>(call_.data.size()));

@@ -5,12 +5,14 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
+#include "runtime/text/base64url.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/strings.hpp"
 #include "runtime/text/user_text.hpp"
 #include "runtime/text/utf8.hpp"
 
+#include <boost/algorithm/hex.hpp>
 #include <boost/property_tree/ptree.hpp>
 #include <boost/property_tree/xml_parser.hpp>
 
@@ -147,28 +149,45 @@ std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
   return out && key_of(bucket, *out) == key ? out : std::nullopt;
 }
 
-std::string list_query(const proto::Bucket& x, std::string_view token,
+std::string list_query(const proto::Bucket& x, std::string_view next,
                        std::string_view within) {
-  // In this order: older versions of libcurl sign the query as it is.
-  return (token.empty() ? "?"
-                        : "?continuation-token=" + percent_encode(token) + '&')
-         + "list-type=2&prefix=" + percent_encode(folder_of(x).append(within));
+  std::vector<std::string> parts{
+    "list-type=2", "prefix=" + percent_encode(folder_of(x).append(within))};
+  if (!next.empty())
+    parts.emplace_back(next);
+  // Older versions of libcurl sign the query as it is.
+  std::ranges::sort(parts);
+  return '?' + join(parts, "&");
 }
 
 result<key_page> parse_key_page(const std::string& xml) {
   auto tree = parse_xml(xml);
   auto list = tree.get_child_optional("ListBucketResult");
+  const error unreadable{ec::unreachable, "S3 sent a list that cannot be read",
+                         error_cause::bucket};
+  if (!list)
+    return unreadable;
   key_page out;
-  auto is_cut = list && list->get("IsTruncated", "") == "true";
-  if (is_cut)
-    out.next = list->get("NextContinuationToken", "");
-  if (!list || (is_cut && out.next.empty()))
-    return error{ec::unreachable, "S3 sent a list that cannot be read",
-                 error_cause::bucket};
   for (auto& [tag, x] : *list)
     if (tag == "Contents")
       out.keys.push_back(x.get("Key", ""));
+  if (list->get("IsTruncated", "") != "true")
+    return out;
+  // libcurl 8.14 to 8.18 signs the '+' in Amazon's tokens wrongly, so only a
+  // page without keys is continued by its token.
+  auto position = out.keys.empty() ? list->get("NextContinuationToken", "")
+                                   : out.keys.back();
+  if (position.empty())
+    return unreadable;
+  out.next = (out.keys.empty() ? "continuation-token=" : "start-after=")
+             + percent_encode(position);
   return out;
+}
+
+std::string checksum_header(std::string_view hash) {
+  std::string bytes;
+  boost::algorithm::unhex(hash, std::back_inserter(bytes));
+  return "x-amz-checksum-sha256: " + to_base64(bytes);
 }
 
 failure read_failure(long status, const std::string& body) {

@@ -52,18 +52,23 @@ std::optional<proto::FileObject> parse_key(const proto::Bucket& bucket,
                                            std::string_view key);
 
 /// Returns the query that lists the keys of a bucket's owner.
+/// @param next See `key_page`; empty for the first page.
 /// @param within Lists only the keys that continue with this prefix.
-std::string list_query(const proto::Bucket& x, std::string_view token,
+std::string list_query(const proto::Bucket& x, std::string_view next,
                        std::string_view within = {});
 
 struct key_page {
   std::vector<std::string> keys;
-  /// Token for the next page; empty if this is the last. A page may have no
+  /// Where the next page begins; empty if this is the last. A page may have no
   /// keys and still not be the last.
   std::string next;
 };
 
 result<key_page> parse_key_page(const std::string& xml);
+
+/// Returns the header without which a bucket with Object Lock refuses a put.
+/// @pre *hash* is the SHA-256 of the data in hexadecimal.
+std::string checksum_header(std::string_view hash);
 
 /// An answer that is not a success.
 struct failure {

@@ -9,11 +9,17 @@
 
 namespace coppice {
 
-std::string to_base64url(std::string_view x) {
+std::string to_base64(std::string_view x) {
   std::string out((x.size() + 2) / 3 * 4 + 1, '\0');
   EVP_EncodeBlock(reinterpret_cast<unsigned char*>(out.data()),
                   reinterpret_cast<const unsigned char*>(x.data()),
                   static_cast<int>(x.size()));
+  out.pop_back();
+  return out;
+}
+
+std::string to_base64url(std::string_view x) {
+  auto out = to_base64(x);
   out.resize((x.size() * 4 + 2) / 3);
   std::ranges::replace(out, '+', '-');
   std::ranges::replace(out, '/', '_');

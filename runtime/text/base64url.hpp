@@ -8,6 +8,8 @@
 
 namespace coppice {
 
+std::string to_base64(std::string_view x);
+
 /// Encodes *x* without padding.
 std::string to_base64url(std::string_view x);
 

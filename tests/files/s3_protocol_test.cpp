@@ -72,15 +72,23 @@ CAF_TEST(a bucket has a URL and its objects have keys) {
 }
 
 CAF_TEST(a list goes on until it is not truncated) {
-  CAF_CHECK(list_query(bucket_at("s3://b/p"), "1/x+=")
-            == "?continuation-token=1%2Fx%2B%3D&list-type=2&prefix=p%2Fown%2F");
+  auto query_after = [](const key_page& x) {
+    return list_query(bucket_at("s3://b/p"), x.next);
+  };
+  CAF_CHECK(query_after({}) == "?list-type=2&prefix=p%2Fown%2F");
   auto page = [](const std::string& inner) {
     return parse_key_page("<ListBucketResult xmlns='x'>" + inner
                           + "</ListBucketResult>");
   };
   auto empty = page("<IsTruncated>true</IsTruncated>"
                     "<NextContinuationToken>a&amp;b</NextContinuationToken>");
-  CAF_CHECK(empty.value().keys.empty() && empty.value().next == "a&b");
+  CAF_CHECK(query_after(empty.value())
+            == "?continuation-token=a%26b&list-type=2&prefix=p%2Fown%2F");
+  auto full = page("<Contents><Key>p/k</Key></Contents>"
+                   "<IsTruncated>true</IsTruncated>"
+                   "<NextContinuationToken>a+b</NextContinuationToken>");
+  CAF_CHECK(query_after(full.value())
+            == "?list-type=2&prefix=p%2Fown%2F&start-after=p%2Fk");
   auto last = page("<Contents><Key>k</Key><Owner/></"
                    "Contents><IsTruncated>false</IsTruncated>");
   CAF_CHECK(last.value().keys.at(0) == "k" && last.value().next.empty());

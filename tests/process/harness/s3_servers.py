@@ -3,6 +3,7 @@
 
 """S3 servers on loopback: SeaweedFS, and an imitation that misbehaves as S3 may."""
 
+import base64
 import hashlib
 import http.server
 import json
@@ -22,7 +23,7 @@ BUCKET = "work"
 
 
 class Imitation(http.server.ThreadingHTTPServer):
-    """A fake S3 server. Every seventh request fails, and listings alternate between two keys and an empty page."""
+    """A fake bucket with Object Lock. Every seventh request fails, and lists alternate between two keys and none."""
 
     daemon_threads = True
 
@@ -71,6 +72,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         url = urllib.parse.urlsplit(self.path)
         key = url.path.removeprefix(f"/{BUCKET}/")
         objects = self.server.objects
+        checksum = base64.b64encode(hashlib.sha256(body).digest()).decode()
         self.server.requests += 1
         if self.server.is_away or self.server.requests % 7 == 0:
             self.refuse(503, "SlowDown")
@@ -78,6 +80,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.refuse(403, "InvalidAccessKeyId")
         elif self.headers["x-amz-content-sha256"] != hashlib.sha256(body).hexdigest():
             self.refuse(400, "XAmzContentSHA256Mismatch")
+        elif self.command == "PUT" and self.headers["x-amz-checksum-sha256"] != checksum:
+            self.refuse(400, "InvalidRequest")
         elif self.command == "PUT":
             objects[key] = body
             self.answer(200)
@@ -95,10 +99,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(200, objects[key])
 
     def send_list(self, query):
-        mark, _, after = query.get("continuation-token", "+&").partition("&")
+        after = query.get("start-after") or query.get("continuation-token", "").removeprefix("=&")
         rest = [key for key in self.server.keys() if key.startswith(query["prefix"]) and key > after]
-        page = rest[:2] if mark == "+" else []
-        token = f"=&{page[-1]}" if page else f"+&{after}"
+        page = [] if "start-after" in query else rest[:2]
+        token = f"=&{page[-1] if page else after}"
         self.answer(200, ("<ListBucketResult>" + "".join(f"<Contents><Key>{key}</Key></Contents>" for key in page)
                           + f"<IsTruncated>{str(rest != page).lower()}</IsTruncated><NextContinuationToken>"
                           + f"{escape(token)}</NextContinuationToken></ListBucketResult>").encode())
