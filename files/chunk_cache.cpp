@@ -58,12 +58,26 @@ bool chunk_cache::evict_until_free(uint64_t bytes) {
   return free >= bytes;
 }
 
-chunk_cache::turn
-chunk_cache::await_turn(const std::function<bool()>& is_cancelled) {
-  turn out{fetch_mutex_, std::defer_lock};
-  while (!is_cancelled() && !out.try_lock_for(std::chrono::milliseconds{50}))
-    continue;
-  return out;
+chunk_cache::download::~download() {
+  const std::lock_guard guard{cache_.lock_};
+  for (auto& id : ids_)
+    cache_.downloading_.erase(id);
+  cache_.download_ended_.notify_all();
+}
+
+bool chunk_cache::download::claim(const std::string& id) {
+  const std::lock_guard guard{cache_.lock_};
+  auto is_new = cache_.downloading_.insert(id).second;
+  if (is_new)
+    ids_.push_back(id);
+  return is_new;
+}
+
+void chunk_cache::await_download(const std::string& id,
+                                 const std::function<bool()>& is_cancelled) {
+  std::unique_lock guard{lock_};
+  while (downloading_.contains(id) && !is_cancelled())
+    download_ended_.wait_for(guard, std::chrono::milliseconds{50});
 }
 
 std::shared_ptr<const manifest>

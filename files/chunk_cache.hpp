@@ -8,6 +8,7 @@
 #include "runtime/files/manifest.hpp"
 
 #include <atomic>
+#include <condition_variable>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -16,8 +17,10 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace coppice {
 
@@ -29,8 +32,25 @@ inline constexpr uint64_t disk_block_bytes = 4'096;
 /// Thread-safe.
 class chunk_cache {
 public:
-  /// The exclusive right to fetch chunks into the cache.
-  using turn = std::unique_lock<std::timed_mutex>;
+  /// Marks objects as being downloaded by this thread, so that the pieces of a
+  /// job share one transfer.
+  class download {
+  public:
+    explicit download(chunk_cache& cache) : cache_(cache) {}
+
+    download(const download&) = delete;
+
+    download& operator=(const download&) = delete;
+
+    ~download();
+
+    /// @returns False if another thread is downloading the object.
+    bool claim(const std::string& id);
+
+  private:
+    chunk_cache& cache_;
+    std::vector<std::string> ids_;
+  };
 
   /// Does not access the disk until the cache is first used.
   chunk_cache(std::filesystem::path dir, uint64_t max_bytes);
@@ -53,10 +73,11 @@ public:
   /// @returns Whether that much space is free.
   bool evict_until_free(uint64_t bytes);
 
-  /// Waits until no other thread is downloading, so that the pieces of a job
-  /// share one transfer. The returned lock is not held if the caller is
-  /// cancelled first.
-  turn await_turn(const std::function<bool()>& is_cancelled);
+  /// Waits until no thread is downloading an object, or the caller is
+  /// cancelled.
+  /// @pre The caller has no `download`.
+  void await_download(const std::string& id,
+                      const std::function<bool()>& is_cancelled);
 
   /// Returns the manifest of a tree if it is cached in memory, otherwise null.
   std::shared_ptr<const manifest> find_manifest(const std::string& tree);
@@ -99,12 +120,14 @@ private:
   /// Free disk space that new objects must leave; see `keep_free`.
   std::atomic<uint64_t> floor_ = 0;
 
-  std::timed_mutex fetch_mutex_;
+  std::condition_variable download_ended_;
 
   /// Guards the members below.
   std::mutex lock_;
 
   bool is_loaded_ = false;
+
+  std::set<std::string> downloading_;
 
   /// Least recently used first.
   std::list<entry> order_;

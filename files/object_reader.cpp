@@ -176,6 +176,32 @@ void take_cached(chunk_cache& cache, object_fetch::object_map& missing,
   });
 }
 
+/// Fetches the objects in *missing*, and moves them to *found*.
+result<> fetch_objects(const file_access& how,
+                       object_fetch::object_map& missing,
+                       object_fetch::object_map& found) {
+  if (how.cache)
+    take_cached(*how.cache, missing, found);
+  COPPICE_TRY(object_fetch{how, missing}.run());
+  if (how.cache && how.fills_cache)
+    for (auto& [id, data] : missing)
+      how.cache->put(id, data);
+  found.merge(missing);
+  return ok();
+}
+
+/// Does the same for those that no other thread is downloading.
+result<> fetch_unclaimed(const file_access& how,
+                         object_fetch::object_map& missing,
+                         object_fetch::object_map& found) {
+  chunk_cache::download download{*how.cache};
+  object_fetch::object_map own;
+  std::erase_if(missing, [&](auto& x) {
+    return download.claim(x.first) && own.insert(x).second;
+  });
+  return fetch_objects(how, own, found);
+}
+
 result<std::vector<proto::FileTree>>
 read_trees(const file_access& how, const std::vector<std::string>& ids) {
   auto all = COPPICE_TRY(read_objects(how, ids));
@@ -197,18 +223,14 @@ read_objects(const file_access& how, const std::vector<std::string>& ids) {
     missing[id];
     ++uses[id];
   }
-  chunk_cache::turn turn;
-  if (how.cache) {
+  if (how.cache && how.fills_cache) {
     take_cached(*how.cache, missing, found);
-    if (!missing.empty())
-      turn = how.cache->await_turn(how.is_cancelled);
-    take_cached(*how.cache, missing, found);
+    while (!missing.empty() && !how.is_cancelled()) {
+      how.cache->await_download(missing.begin()->first, how.is_cancelled);
+      COPPICE_TRY(fetch_unclaimed(how, missing, found));
+    }
   }
-  COPPICE_TRY(object_fetch{how, missing}.run());
-  if (how.cache && how.fills_cache)
-    for (auto& [id, data] : missing)
-      how.cache->put(id, data);
-  found.merge(missing);
+  COPPICE_TRY(fetch_objects(how, missing, found));
   std::vector<std::string> out;
   out.reserve(ids.size());
   for (auto& id : ids)

@@ -12,6 +12,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <chrono>
 #include <list>
 #include <map>
@@ -25,7 +26,14 @@ namespace {
 
 using call_clock = std::chrono::steady_clock;
 
-constexpr size_t parallel_calls = 4;
+/// A transfer always has this many requests in flight, so that it never waits
+/// for another transfer.
+constexpr size_t min_parallel_calls = 4;
+
+/// It sends more while the process has fewer than this, each on a connection.
+constexpr size_t max_parallel_calls = 128;
+
+std::atomic<size_t> calls_in_flight = 0;
 
 constexpr int max_call_tries = 4;
 
@@ -90,6 +98,7 @@ public:
     set_target();
     set_signature(keys);
     set_bodies();
+    ++calls_in_flight;
   }
 
   exchange(const exchange&) = delete;
@@ -97,6 +106,7 @@ public:
   exchange& operator=(const exchange&) = delete;
 
   ~exchange() {
+    --calls_in_flight;
     if (is_running_)
       curl_.multi_remove_handle(multi_, easy_);
     curl_.easy_cleanup(easy_);
@@ -304,10 +314,14 @@ result<> run_calls(std::vector<call>& xs,
     }
   multi_handle multi{*curl};
   std::list<exchange> open;
+  auto may_send = [&] {
+    return open.size() < min_parallel_calls
+           || calls_in_flight < max_parallel_calls;
+  };
   for (auto next = xs.begin(); next != xs.end() || !open.empty();) {
     if (is_cancelled())
       return error{ec::deadline_exceeded, "the transfer was stopped"};
-    for (; next != xs.end() && open.size() < parallel_calls; ++next)
+    for (; next != xs.end() && may_send(); ++next)
       if (is_in_s3(*next))
         open.emplace_back(*curl, multi.get(), *next,
                           keys.at(next->bucket.name()));

@@ -40,7 +40,7 @@ struct call {
 result<access_keys> read_keys(const std::filesystem::path& file,
                               std::string_view bucket);
 
-/// Runs the calls, four at a time, and retries transient failures for a few
+/// Runs the calls, many at a time, and retries transient failures for a few
 /// seconds. Blocks; thread-safe.
 /// @param keys_file Read each time, since temporary keys are replaced.
 /// @returns `unreachable` with S3's reason.

@@ -26,6 +26,7 @@ class Imitation(http.server.ThreadingHTTPServer):
     """A fake bucket with Object Lock. Every seventh request fails, and lists alternate between two keys and none."""
 
     daemon_threads = True
+    request_queue_size = 512
 
     def __init__(self, ports):
         super().__init__(("127.0.0.1", next(ports)), Handler)
