@@ -3,7 +3,7 @@
 
 #include "apps/cli/git_listing.hpp"
 
-#include "apps/cli/other_programs.hpp"
+#include "runtime/os/other_programs.hpp"
 
 #include <sstream>
 

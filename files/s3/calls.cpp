@@ -4,9 +4,11 @@
 #include "files/s3/calls.hpp"
 
 #include "files/s3/curl_library.hpp"
+#include "files/s3/key_processes.hpp"
 #include "files/s3/shared_folder.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/sha256.hpp"
 #include "runtime/text/user_text.hpp"
 
@@ -94,7 +96,8 @@ public:
     : curl_(curl),
       multi_(multi),
       call_(x),
-      easy_(curl.easy_init()) {
+      easy_(curl.easy_init()),
+      is_virtual_host_(keys.is_virtual_host) {
     set_target();
     set_signature(keys);
     set_bodies();
@@ -158,7 +161,7 @@ public:
     if (!why.may_pass || ++tries_ == max_call_tries)
       return error{
         ec::unreachable,
-        "S3 at " + url_of(call_.bucket) + ": " + why.text
+        "S3 at " + url_of(call_.bucket, is_virtual_host_) + ": " + why.text
           + (uses_former_address_
                ? "; that is the bucket's former address, and the object is "
                  "missing at the current address, so copy the bucket there"
@@ -188,7 +191,7 @@ private:
   }
 
   void set_target() {
-    set(CURLOPT_URL, (url_of(call_.bucket) + call_.target).c_str());
+    set(CURLOPT_URL, (url_of(call_.bucket, is_virtual_host_) + call_.target).c_str());
     set(CURLOPT_AWS_SIGV4,
         ("aws:amz:" + call_.bucket.region() + ":s3").c_str());
     set(CURLOPT_PROTOCOLS_STR, "http,https");
@@ -248,6 +251,7 @@ private:
   CURLM* multi_;
   call& call_;
   CURL* easy_;
+  bool is_virtual_host_;
   curl_slist* headers_ = nullptr;
   std::array<char, CURL_ERROR_SIZE> curl_error_buffer_{};
   size_t sent_ = 0;
@@ -310,7 +314,8 @@ result<> run_calls(std::vector<call>& xs,
   for (auto& x : xs)
     if (auto& name = x.bucket.name(); is_in_s3(x) && !keys.contains(name)) {
       auto found = COPPICE_TRY(read_keys(keys_file, name));
-      keys[name] = std::move(found);
+      keys[name] = COPPICE_TRY(
+        key_processes::all().complete(std::move(found), wall_clock_ms()));
     }
   multi_handle multi{*curl};
   std::list<exchange> open;

@@ -68,8 +68,8 @@ result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
       section = trim_and_unquote(line.substr(1, line.size() - 2));
     auto equals = std::min(line.find('='), line.size());
     auto key = to_lower(trim_and_unquote(line.substr(0, equals)));
-    auto value
-      = trim_and_unquote(line.substr(std::min(equals + 1, line.size())));
+    auto rest = line.substr(std::min(equals + 1, line.size()));
+    auto value = trim_and_unquote(rest);
     if (key == "aws_access_key_id")
       sections[section].id = value;
     else if (key == "aws_secret_access_key")
@@ -78,13 +78,20 @@ result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
       sections[section].token = value;
     else if (key == "ca_bundle")
       sections[section].ca_bundle = value;
+    else if (key == "addressing_style")
+      sections[section].is_virtual_host = to_lower(value) == "virtual";
+    else if (key == "credential_process") // Its quotes are for the shell.
+      sections[section].process = trim(rest, ascii_white_space);
   }
   auto own = sections.find(bucket);
   auto& out = own != sections.end() ? own->second : sections["default"];
-  if (out.id.empty() || out.secret.empty())
+  if (!out.id.empty() && !out.secret.empty())
+    out.process.clear();
+  else if (out.process.empty())
     return error{ec::invalid_argument,
-                 "it needs aws_access_key_id and aws_secret_access_key, in "
-                 "[default] or in a section with the name of the bucket"};
+                 "it needs aws_access_key_id and aws_secret_access_key, or "
+                 "credential_process, in [default] or in a section with the "
+                 "name of the bucket"};
   return out;
 }
 
@@ -125,9 +132,10 @@ result<std::string> parse_endpoint(std::string_view text) {
   return std::string{url};
 }
 
-std::string url_of(const proto::Bucket& x) {
-  if (!x.endpoint().empty())
-    return x.endpoint() + '/' + x.name() + '/';
+std::string url_of(const proto::Bucket& x, bool is_virtual_host) {
+  if (auto url = x.endpoint() + '/'; !x.endpoint().empty())
+    return is_virtual_host ? url.insert(url.find('/') + 2, x.name() + '.')
+                           : url + x.name() + '/';
   auto host = "s3." + x.region() + ".amazonaws.com/";
   // Amazon's certificate does not cover names with dots.
   return x.name().find('.') == std::string::npos

@@ -23,6 +23,10 @@ struct access_keys {
   std::string token;
   /// File with the CAs to trust instead of those of the system; may be empty.
   std::string ca_bundle{};
+  /// The command that prints the first three, unless the file has them.
+  std::string process{};
+  /// Whether the bucket's name is a part of the endpoint's host name.
+  bool is_virtual_host = false;
 };
 
 /// Reads a file in the format of AWS's credentials: the section that has the
@@ -40,7 +44,7 @@ std::string describe_store(const proto::Bucket& x);
 result<std::string> parse_endpoint(std::string_view text);
 
 /// Returns the URL of a bucket, with a slash at its end.
-std::string url_of(const proto::Bucket& x);
+std::string url_of(const proto::Bucket& x, bool is_virtual_host = false);
 
 /// Returns the prefix of all keys of the cluster that owns *x*.
 std::string folder_of(const proto::Bucket& x);

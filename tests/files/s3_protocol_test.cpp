@@ -2,8 +2,10 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 #include "files/s3/calls.hpp"
+#include "files/s3/key_processes.hpp"
 #include "files/s3/protocol.hpp"
 #include "runtime/files/file_object.hpp"
+#include "runtime/os/other_programs.hpp"
 #include "tests/support/temp_folder.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -49,6 +51,35 @@ CAF_TEST(a file of keys may have a byte order mark) {
   CAF_CHECK(read_keys(file, "b").value().id == "A");
 }
 
+CAF_TEST(a process supplies keys and is asked again before they expire) {
+  const test::temp_folder folder;
+  auto file = folder.path() / "printed keys";
+  auto print = [&](const std::string& id, const std::string& time) {
+    std::ofstream{file} << R"({"Version": 1, "AccessKeyId": ")" << id
+                        << R"(", "SecretAccessKey": "s", "Expiration": ")"
+                        << "1970-01-01T" << time << "\"}";
+  };
+  auto line = R"(credential_process = "cat" ")" + file.string() + '"';
+  key_processes processes;
+  auto id_at = [&](int64_t minutes) {
+    auto keys
+      = processes.complete(parse_keys(line, "b").value(), minutes * 60'000);
+    return keys ? keys.value().id : "none";
+  };
+  CAF_CHECK(id_at(0) == "none");
+  print("A", "00:20:00Z");
+  CAF_CHECK(id_at(0) == "A");
+  print("B", "01:40:00+01:00");
+  CAF_CHECK(id_at(9) == "A" && id_at(10) == "B");
+  CAF_MESSAGE("the old keys outlast a failure while they are valid");
+  print("C", "soon");
+  CAF_CHECK(id_at(39) == "B" && id_at(40) == "none");
+}
+
+CAF_TEST(a process that hangs is killed) {
+  CAF_CHECK(!output_of_program({"sleep", "600"}, std::chrono::milliseconds{1}));
+}
+
 CAF_TEST(a bucket has a URL and its objects have keys) {
   auto bucket = bucket_at("s3://data/a//b/");
   CAF_CHECK(url_of(bucket) == "https://data.s3.eu-west-1.amazonaws.com/");
@@ -56,6 +87,10 @@ CAF_TEST(a bucket has a URL and its objects have keys) {
             == "https://s3.eu-west-1.amazonaws.com/a.b/");
   bucket.set_endpoint(parse_endpoint("http://[::1]:9000/").value());
   CAF_CHECK(url_of(bucket) == "http://[::1]:9000/data/");
+  bucket.set_endpoint("https://s3.example.com:9000");
+  auto keys = parse_keys("credential_process=x\naddressing_style = virtual", "b");
+  CAF_CHECK(url_of(bucket, keys.value().is_virtual_host)
+            == "https://data.s3.example.com:9000/");
   for (auto* wrong : {"data", "s3://", "s3://a/../b", "s3://a b", "s3://a?x"})
     CAF_CHECK(!parse_store(wrong));
   CAF_CHECK(!parse_endpoint("host:9000") && !parse_endpoint("http://a/b"));

@@ -3,7 +3,6 @@
 
 #include "apps/commands/setup/former_node.hpp"
 
-#include "apps/cli/other_programs.hpp"
 #include "apps/cli/task_pages.hpp"
 #include "apps/commands/setup/node_launch.hpp"
 #include "apps/keeper/keeper_lock.hpp"
@@ -11,6 +10,7 @@
 #include "config/node/state_folder.hpp"
 #include "runtime/os/command_rights.hpp"
 #include "runtime/os/files.hpp"
+#include "runtime/os/other_programs.hpp"
 #include "runtime/text/printable.hpp"
 
 #include <unistd.h>

@@ -3,11 +3,11 @@
 
 #include "apps/commands/setup/node_launch.hpp"
 
-#include "apps/cli/other_programs.hpp"
 #include "apps/commands/setup/own_user.hpp"
 #include "apps/keeper/keeper_lock.hpp"
 #include "config/node/values.hpp"
 #include "runtime/os/endpoints.hpp"
+#include "runtime/os/other_programs.hpp"
 #include "runtime/text/printable.hpp"
 
 #include <sys/stat.h>

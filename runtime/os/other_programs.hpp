@@ -5,6 +5,7 @@
 
 #include "runtime/error.hpp"
 
+#include <chrono>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,7 +16,10 @@ namespace coppice {
 result<> run_to_success(std::vector<std::string> words);
 
 /// Runs a program from PATH, and discards its errors.
+/// @param timeout If set, the program is killed after this time.
 /// @returns Its standard output if it has succeeded.
-std::optional<std::string> output_of_program(std::vector<std::string> words);
+std::optional<std::string>
+output_of_program(std::vector<std::string> words,
+                  std::optional<std::chrono::milliseconds> timeout = {});
 
 } // namespace coppice
