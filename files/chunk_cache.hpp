@@ -27,6 +27,11 @@ namespace coppice {
 /// Disk space that even the smallest file occupies on most file systems.
 inline constexpr uint64_t disk_block_bytes = 4'096;
 
+/// Returns about how much disk space *xs* take.
+inline uint64_t disk_bytes_of(const manifest& xs) {
+  return measure(xs).bytes() + xs.size() * disk_block_bytes;
+}
+
 /// A worker's on-disk LRU cache of the objects that it has downloaded or
 /// uploaded. Losing an entry only costs time, so no function reports errors.
 /// Thread-safe.

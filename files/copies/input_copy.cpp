@@ -3,6 +3,7 @@
 
 #include "files/copies/input_copy.hpp"
 
+#include "files/chunk_cache.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/os/folder_walk.hpp"
 
@@ -168,11 +169,13 @@ manifest input_copy::missing() const {
 
 void input_copy::record(target_folder& in, std::chrono::nanoseconds timeout) {
   auto to_record = std::exchange(touched_, {});
-  if (!std::exchange(is_complete_, true))
+  if (!std::exchange(is_complete_, true)) {
+    disk_bytes_ = disk_bytes_of(*wanted_);
     for (auto& x : *wanted_)
       if (placed_.try_emplace(x.path(), placed{&x}).second)
         for (auto path = x.path(); to_record.insert(path).second;)
           path = containing_folder(path);
+  }
   int64_t latest = 0;
   for (auto& path : to_record) {
     auto& x = placed_[path];

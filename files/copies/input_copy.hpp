@@ -24,6 +24,15 @@ class input_copy {
 public:
   explicit input_copy(manifest_ptr wanted) : wanted_(std::move(wanted)) {}
 
+  const manifest_ptr& wanted() const {
+    return wanted_;
+  }
+
+  /// Returns about how much disk space the recorded inputs take.
+  uint64_t disk_bytes() const {
+    return disk_bytes_;
+  }
+
   /// Returns whether *wanted* includes most of this copy, weighted by size.
   bool is_like(const manifest_ptr& wanted) const;
 
@@ -62,6 +71,7 @@ private:
   std::map<std::string, placed> placed_;
   /// Whether `placed_` has every entry of `wanted_`.
   bool is_complete_ = false;
+  uint64_t disk_bytes_ = 0;
   /// Folders whose contents may have changed.
   std::set<std::string> touched_;
 };

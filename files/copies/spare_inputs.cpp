@@ -8,7 +8,9 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <cstdio>
+#include <set>
 
 namespace coppice {
 
@@ -21,6 +23,7 @@ spare_inputs::folder spare_inputs::take(uint64_t user,
     auto from = std::exchange(found->path, to);
     auto in = target_folder::open(from, {});
     found->idle_since.reset();
+    found->is_clean = false;
     if (in && found->copy.clean(in.value(), wanted)
         && make_folders(to.parent_path())
         && ::rename(from.c_str(), to.c_str()) == 0)
@@ -98,19 +101,47 @@ void spare_inputs::take_back(const std::filesystem::path& path, bool is_free) {
   folder_returned_.notify_all();
 }
 
-void spare_inputs::prune(clock::duration age) {
+void spare_inputs::prune(clock::duration age, uint64_t max_kept_bytes) {
   if (::access(dir_.c_str(), F_OK) != 0 || !open())
     return;
   std::list<folder> old;
+  std::list<folder> unclean;
   {
-    std::lock_guard guard{lock_};
-    while (!spare_.empty()
-           && (spare_.size() > max_folders_
-               || spare_.back().idle_since <= clock::now() - age))
-      old.splice(old.end(), spare_, std::prev(spare_.end()));
+    const std::lock_guard guard{lock_};
+    std::set<uint64_t> users;
+    size_t count = 0;
+    for (auto next = spare_.begin(); next != spare_.end();) {
+      auto i = next++;
+      auto idle = clock::now() - *i->idle_since;
+      auto is_latest = users.insert(i->user).second;
+      if (++count <= max_folders_ && idle < age)
+        continue;
+      if (count > max_folders_ || !is_latest || idle >= std::chrono::days{1}
+          || i->copy.disk_bytes() > max_kept_bytes) {
+        old.splice(old.end(), spare_, i);
+        continue;
+      }
+      max_kept_bytes -= i->copy.disk_bytes();
+      if (!i->is_clean)
+        unclean.splice(unclean.end(), spare_, i);
+    }
   }
   for (auto& x : old)
     remove_folder(x.path);
+  for (auto& x : unclean)
+    keep_inputs(std::move(x));
+}
+
+void spare_inputs::keep_inputs(folder x) {
+  auto in = target_folder::open(x.path, {});
+  if (!in || !x.copy.clean(in.value(), x.copy.wanted()))
+    return remove_folder(x.path);
+  x.copy.record(in.value(), {});
+  x.is_clean = true;
+  const std::lock_guard guard{lock_};
+  auto older = std::ranges::find_if(
+    spare_, [&](auto& y) { return y.idle_since < x.idle_since; });
+  spare_.insert(older, std::move(x));
 }
 
 bool spare_inputs::open() {

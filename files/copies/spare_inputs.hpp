@@ -28,6 +28,8 @@ public:
     std::filesystem::path path{};
     /// When the folder became idle; absent while a command uses it.
     std::optional<clock::time_point> idle_since{};
+    /// Whether it has nothing but inputs, and may therefore be kept for long.
+    bool is_clean = false;
   };
 
   /// @param dir Holds folders between attempts; must be on the same file system
@@ -57,8 +59,10 @@ public:
   void take_back(const std::filesystem::path& path, bool is_free);
 
   /// Removes the spare folders that have been idle for *age* or exceed the
-  /// limit.
-  void prune(clock::duration age);
+  /// limit. The latest folder of each user stays for a day instead, so that a
+  /// person who edits a file and runs again needs no new copy.
+  /// @param max_kept_bytes Limits the inputs in the folders that stay.
+  void prune(clock::duration age, uint64_t max_kept_bytes = 0);
 
   /// Returns whether each write on this disk changes the ctime of its file.
   bool detects_all_writes() {
@@ -67,6 +71,9 @@ public:
 
 private:
   std::optional<folder> find(uint64_t user, const manifest_ptr& wanted);
+
+  /// Removes from a folder what its last command has left, and puts it back.
+  void keep_inputs(folder x);
 
   /// On first use, removes the spare folders of an earlier run of the node.
   /// @returns Whether ctimes are reliable on this file system, as reuse

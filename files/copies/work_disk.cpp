@@ -23,7 +23,7 @@ result<> work_disk::claim(const std::filesystem::path& attempt,
                           const manifest& files) {
   if (files.empty())
     return ok();
-  auto bytes = measure(files).bytes() + files.size() * disk_block_bytes;
+  auto bytes = disk_bytes_of(files);
   auto free = make_room(bytes);
   std::lock_guard guard{lock_};
   if (claims_.contains(attempt))
@@ -63,7 +63,7 @@ void work_disk::release(const std::filesystem::path& attempt) {
 }
 
 uint64_t work_disk::tend() {
-  spares.prune(std::chrono::seconds{10});
+  spares.prune(std::chrono::seconds{10}, cache_->max_bytes());
   make_room(0);
   auto wanted = min_refused_bytes();
   if (readonly_inputs_)

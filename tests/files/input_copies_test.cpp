@@ -151,8 +151,30 @@ CAF_TEST(no piece sees what the last one has done to its inputs) {
         tamper_with(all[rng() % all.size()], rng());
     }
     end(work);
+    if (rng() % 2 == 0)
+      disk->spares.prune({}, 1 << 20);
   }
   CAF_CHECK_EQUAL(describe(source), trees[1].second);
+}
+
+CAF_TEST(the latest copy of each product stays if it fits) {
+  if (!ctime_tracks_all_writes(top))
+    return;
+  auto tree = add_tree().first;
+  auto count_after_pruning = [&](const char* name, uint64_t max_bytes) {
+    disk->spares.prune({}, max_bytes);
+    return std::ranges::count_if(
+      fs::directory_iterator{top / "spare"},
+      [&](auto& x) { return fs::exists(x.path() / name); });
+  };
+  for (auto& work : {begin(tree), begin(tree), begin(tree, 2)}) {
+    write_text(work / "scratch", "x");
+    end(work);
+  }
+  CAF_CHECK(count_after_pruning("one", 1 << 20) == 2);
+  CAF_CHECK(count_after_pruning("scratch", 1 << 20) == 0);
+  CAF_CHECK(count_after_pruning("one", 13 * disk_block_bytes) == 1);
+  CAF_CHECK(count_after_pruning("one", 0) == 0);
 }
 
 CAF_TEST(only a success hands its folder on and only within its product) {
