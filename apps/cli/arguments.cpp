@@ -32,15 +32,25 @@ error from_exception(const po::error& x) {
   return usage_error(printable(x.what()));
 }
 
-/// No option begins with a digit, so -5 is a word.
-std::vector<po::option> take_negative_number(std::vector<std::string>& rest) {
-  auto& x = rest.front();
-  if (x.size() < 2 || x[0] != '-' || x.find_first_of(".0123456789") != 1)
+/// Takes all words up to the next option. Boost would take them one by one, and
+/// move the rest each time.
+std::vector<po::option> take_words(std::vector<std::string>& rest) {
+  // No option begins with a digit, so -5 is a word.
+  auto is_option = [](const std::string& x) {
+    return x.starts_with('-') && x.find_first_of(".0123456789") != 1;
+  };
+  // Boost also passes the value of an option by itself, and refuses the value
+  // if it is taken here and is the name of an option.
+  if (rest.size() == 1 && !rest[0].starts_with('-'))
     return {};
-  po::option word;
-  word.value = word.original_tokens = {x};
-  rest.erase(rest.begin());
-  return {word};
+  auto end = std::ranges::find_if(rest, is_option);
+  std::vector<po::option> out;
+  for (auto i = rest.begin(); i != end; ++i) {
+    auto& word = out.emplace_back();
+    word.value = word.original_tokens = {std::move(*i)};
+  }
+  rest.erase(rest.begin(), end);
+  return out;
 }
 
 /// @param given The option as written, possibly with its value.
@@ -134,7 +144,7 @@ result<arguments> parse_arguments(const std::vector<std::string>& args,
                 .options(all)
                 .positional(positions)
                 .style(how)
-                .extra_style_parser(take_negative_number)
+                .extra_style_parser(take_words)
                 .run(),
               result.options);
     po::notify(result.options);
