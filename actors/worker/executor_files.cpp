@@ -30,6 +30,7 @@
 #include <array>
 #include <cerrno>
 #include <fstream>
+#include <ranges>
 #include <set>
 #include <string>
 #include <system_error>
@@ -286,6 +287,7 @@ void executor_files_state::release(const attempt_key& key, bool has_succeeded,
   auto log_file = paths.log_file(key);
   // Its output ages from now on, no matter when the attempt last wrote.
   set_changed(log_file, wall_clock_ms());
+  changed_logs.insert(key.task);
   if (struct stat log{}; ::stat(log_file.c_str(), &log) == 0 && log.st_size > 0)
     mark_user(log_file.parent_path(), paths.active->user_of(folder));
   if (folder.native() != own.native())
@@ -346,25 +348,45 @@ void executor_files_state::prune(folder_bounds bounds) {
   paths.all_kept->folders.post(paths.shard, kept->list());
 }
 
-old_logs executor_files_state::find(const find_old_logs& x) const {
-  std::set<attempt_key> running{x.running.begin(), x.running.end()};
-  for (auto& key : x.running)
+void executor_files_state::scan_logs(const std::vector<attempt_key>& attempts) {
+  // The second listing finds what was added within the same tick of the clock.
+  auto modified_ms = changed_ms(paths.logs());
+  if (modified_ms != listed_ms[0] || modified_ms != listed_ms[1])
+    for_each_entry(paths.logs(), [&](const fs::path& folder) {
+      if (auto task = parse_task_id(folder.filename().string());
+          task && !ended_logs.contains(task.value()))
+        changed_logs.insert(task.value());
+    });
+  listed_ms = {listed_ms[1], modified_ms};
+  std::set<attempt_key> running{attempts.begin(), attempts.end()};
+  std::set<task_id> changing;
+  for (auto& key : attempts) {
     running.insert(
       {key.task, attempt_of(follow_takeover(paths.log_file(key)))});
-  std::vector<kept_log> ended;
-  for_each_entry(paths.logs(), [&](const fs::path& folder) {
-    auto task = parse_task_id(folder.filename().string());
-    if (!task)
-      return;
+    changing.insert(key.task);
+  }
+  changed_logs.insert(changing.begin(), changing.end());
+  for (auto& task : changed_logs) {
     std::set<fs::path> files;
-    for_each_entry(folder, [&](const fs::path& file) { files.insert(file); });
+    for_each_entry(paths.log_file({task, 1}).parent_path(),
+                   [&](const fs::path& file) { files.insert(file); });
     auto has_index = std::ranges::any_of(
       files, [&](auto& file) { return files.contains(stream_index_of(file)); });
+    ended_logs.erase(task);
     for (auto& file : files)
-      if (attempt_key key{task.value(), attempt_of(file)};
-          key.attempt != 0 && !running.contains(key))
-        ended.push_back(describe(key, file, has_index));
-  });
+      if (const attempt_key key{task, attempt_of(file)};
+          key.attempt != 0 && !running.contains(key)
+          && ended_logs[task].emplace_back(describe(key, file, has_index))
+               .is_unsent)
+        changing.insert(task);
+  }
+  changed_logs = std::move(changing);
+}
+
+old_logs executor_files_state::find(const find_old_logs& x) {
+  scan_logs(x.running);
+  auto ended = ended_logs | std::views::values | std::views::join
+               | std::ranges::to<std::vector>();
   paths.all_kept->logs.post(paths.shard, ended);
   std::set<attempt_key> beyond;
   for (auto& log :
@@ -383,7 +405,7 @@ old_logs executor_files_state::find(const find_old_logs& x) const {
   return out;
 }
 
-void executor_files_state::remove_some(remove_logs& x) const {
+void executor_files_state::remove_some(remove_logs& x) {
   // Files removed at a time, so that reads of output do not wait for long.
   constexpr size_t part = 200;
   auto end = std::min(x.items.size(), x.done + part);
@@ -393,6 +415,7 @@ void executor_files_state::remove_some(remove_logs& x) const {
   raise_mark(paths.removal_mark(), x.items[end - 1].ended_ms);
   for (; x.done < end; ++x.done) {
     auto file = paths.log_file(x.items[x.done].key);
+    changed_logs.insert(x.items[x.done].key.task);
     ::unlink(file.c_str());
     ::unlink(stream_index_of(file).c_str());
     remove_private_values(file);

@@ -16,10 +16,13 @@
 #include <caf/stateful_actor.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
+#include <array>
 #include <cstdint>
 #include <filesystem>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <vector>
 
 namespace coppice {
@@ -161,10 +164,14 @@ struct executor_files_state {
   /// Removes this shard's part of the folders that are beyond the bounds.
   void prune(folder_bounds bounds);
 
-  old_logs find(const find_old_logs& x) const;
+  old_logs find(const find_old_logs& x);
+
+  /// Updates `ended_logs` from the disk, for new tasks and `changed_logs`.
+  /// @param attempts Those that are running.
+  void scan_logs(const std::vector<attempt_key>& attempts);
 
   /// Removes a part, and continues when others have had their turn.
-  void remove_some(remove_logs& x) const;
+  void remove_some(remove_logs& x);
 
   // -- member variables -------------------------------------------------------
 
@@ -175,6 +182,15 @@ struct executor_files_state {
   attempt_paths paths;
 
   std::optional<kept_folders> kept;
+
+  /// The logs of ended attempts, so that old ones need not be read again.
+  std::map<task_id, std::vector<kept_log>> ended_logs;
+
+  /// The tasks for which that may be outdated.
+  std::set<task_id> changed_logs;
+
+  /// The modification time of the folder of all logs at the last two scans.
+  std::array<int64_t, 2> listed_ms{};
 };
 
 /// Serves the files of a worker. When it starts, it removes the folders that
