@@ -376,7 +376,8 @@ void executor_files_state::scan_logs(const std::vector<attempt_key>& attempts) {
     for (auto& file : files)
       if (const attempt_key key{task, attempt_of(file)};
           key.attempt != 0 && !running.contains(key)
-          && ended_logs[task].emplace_back(describe(key, file, has_index))
+          && ended_logs[task]
+               .emplace_back(describe(key, file, has_index))
                .is_unsent)
         changing.insert(task);
   }

@@ -191,7 +191,8 @@ private:
   }
 
   void set_target() {
-    set(CURLOPT_URL, (url_of(call_.bucket, is_virtual_host_) + call_.target).c_str());
+    set(CURLOPT_URL,
+        (url_of(call_.bucket, is_virtual_host_) + call_.target).c_str());
     set(CURLOPT_AWS_SIGV4,
         ("aws:amz:" + call_.bucket.region() + ":s3").c_str());
     set(CURLOPT_PROTOCOLS_STR, "http,https");

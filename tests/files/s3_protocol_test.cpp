@@ -88,7 +88,8 @@ CAF_TEST(a bucket has a URL and its objects have keys) {
   bucket.set_endpoint(parse_endpoint("http://[::1]:9000/").value());
   CAF_CHECK(url_of(bucket) == "http://[::1]:9000/data/");
   bucket.set_endpoint("https://s3.example.com:9000");
-  auto keys = parse_keys("credential_process=x\naddressing_style = virtual", "b");
+  auto keys
+    = parse_keys("credential_process=x\naddressing_style = virtual", "b");
   CAF_CHECK(url_of(bucket, keys.value().is_virtual_host)
             == "https://data.s3.example.com:9000/");
   for (auto* wrong : {"data", "s3://", "s3://a/../b", "s3://a b", "s3://a?x"})

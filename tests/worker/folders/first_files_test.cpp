@@ -30,8 +30,11 @@ CAF_TEST(a command that runs again does not inherit stopped writers) {
   write_record(base / "1", old);
 
   spec.mutable_exec()->add_argv("changed");
-  file_origins from{std::make_shared<proto::TaskSpec>(spec), {},
-                    first_record_of(spec), 1, {base / "1"}};
+  file_origins from{std::make_shared<proto::TaskSpec>(spec),
+                    {},
+                    first_record_of(spec),
+                    1,
+                    {base / "1"}};
   from.follows_change = true;
   auto placed
     = place_first_files({}, {{}, base / "2", base / "2/work", {}}, from);
