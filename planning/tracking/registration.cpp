@@ -10,6 +10,7 @@
 #include "storage/query/task_query.hpp"
 #include "storage/query/work_offers.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -101,14 +102,13 @@ bool registration::must_repeat(const table_view& view,
   auto& items = command_.offers().items();
   if (is_repeated_ || items.empty())
     return false;
-  auto has_other_class = [&](auto& item) {
+  auto is_usable = [&](auto& item) {
     auto row = get_task(view, to_attempt_key(item.id(), item.attempt()).task);
-    return row && item.task_class() != 0
-           && item.task_class() != row->task_class();
+    return row && is_usable_offer(view, *row, item.offer(), hello_.node());
   };
   // The leases that were just granted for offers are undelivered, too.
   if (std::ssize(undelivered_for_offers(view, hello_)) <= granted
-      && std::ranges::none_of(items, has_other_class))
+      && std::ranges::none_of(items, is_usable))
     return false;
   is_repeated_ = true;
   command_.clear_adopted();

@@ -47,10 +47,10 @@ public:
     return command_;
   }
 
-  /// Returns true, at most once, if an offer was refused because the scheduler
-  /// has just leased its task to the worker's previous connection, or a user
-  /// has just changed the task's class. The leader then continues with
-  /// `choose_offers`.
+  /// Returns true, at most once, if a refused offer might be granted now. Its
+  /// lease may have just expired, its task may have another class, or the
+  /// scheduler may have leased it to the worker's previous connection. The
+  /// leader then continues with `choose_offers`.
   bool must_repeat(const table_view& view, const proto::LeaseOutcome& outcome);
 
   std::vector<accepted_offer> accept_offers(const table_view& view,

@@ -129,4 +129,23 @@ CAF_TEST(an offer survives a change of class that overtakes it) {
   CAF_CHECK(commit(x).items(0).granted());
 }
 
+CAF_TEST(an offer survives a lease that expires during the registration) {
+  auto x = hello(1);
+  read([&](auto& view) { x.choose_offers(view, book, {}); });
+  auto outcome = commit(x);
+  lose();
+  read([&](auto& view) {
+    CAF_CHECK(!outcome.items(0).granted() && x.must_repeat(view, outcome));
+    x.choose_offers(view, book, {});
+  });
+  CAF_CHECK(commit(x).items(0).granted());
+}
+
+CAF_TEST(a command that keeps its lease needs one registration) {
+  auto x = hello(1);
+  read([&](auto& view) { x.choose_offers(view, book, {}); });
+  auto outcome = commit(x);
+  read([&](auto& view) { CAF_CHECK(!x.must_repeat(view, outcome)); });
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
