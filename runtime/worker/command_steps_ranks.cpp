@@ -89,6 +89,7 @@ void command_steps::on_round_order(command_step& step, const CopyRound& order) {
       return enter_round(step, CopyRound::STORED);
     if (writes_ && writes_->delays_gang(step.now))
       return enter_round(step, CopyRound::GIVEN_UP);
+    busy_since_ = step.now;
     step.add(command_actions::pause{true});
     enter_round(step, CopyRound::PAUSED);
   }
