@@ -34,8 +34,8 @@ find_route(const http::router& router, std::string_view method,
     path[2] += '/' + path[3];
     path.erase(path.begin() + 3);
   };
-  constexpr std::array<std::string_view, 4> of_tasks{"tasks", "files",
-                                                     "checkpoints", "folders"};
+  constexpr std::array<std::string_view, 5> of_tasks{
+    "tasks", "files", "archives", "checkpoints", "folders"};
   if (path.size() < 4 || path[0] != "v1"
       || std::ranges::count(of_tasks, path[1]) == 0 || path.back().empty()
       || path[2].empty())

@@ -6,13 +6,14 @@
 #include "files/attempt_files.hpp"
 #include "gateway/api/conversation_stream.hpp"
 #include "gateway/api/handlers.hpp"
+#include "gateway/api/object_queue.hpp"
+#include "gateway/api/outputs.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/json/encoding.hpp"
 #include "runtime/text/spelling.hpp"
 
-#include <chrono>
 #include <optional>
 #include <string>
 #include <utility>
@@ -20,14 +21,6 @@
 namespace coppice::api {
 
 namespace {
-
-/// Enough retries for a download to survive a change of leader.
-constexpr int max_download_failures = 20;
-
-constexpr auto download_retry_delay = std::chrono::milliseconds{500};
-
-constexpr auto removed_outputs_text
-  = "outputs were removed with 'coppice files --remove'";
 
 /// Where the files of a request are.
 struct file_source {
@@ -55,44 +48,19 @@ struct found_files {
   }
 };
 
-/// Reads an object and verifies it.
-/// @param begun The step of a download that has begun, and therefore retries.
-conversation<result<std::string>> read_object(std::string id,
-                                              stream::step* begun = nullptr) {
-  proto::Request request;
-  auto& range = *request.mutable_read_files()->add_ranges();
-  range.set_id(id);
-  std::string data;
-  for (auto failures = 0;;) {
-    range.set_offset(static_cast<uint32_t>(data.size()));
-    auto& reply = co_await request;
-    if (reply.has_error()) {
-      auto why = to_error(reply.error());
-      if (!begun || why.code == ec::not_found
-          || ++failures == max_download_failures)
-        co_return why;
-      begun->pause = download_retry_delay;
-      continue;
-    }
-    failures = 0;
-    if (reply.read_files().objects_size() != 1)
-      co_return object_is_damaged(id);
-    auto& part = reply.read_files().objects(0);
-    data += part.data();
-    if (data.size() >= part.size() || part.data().empty())
-      break;
-  }
-  if (!is_intact(id, data))
-    co_return object_is_damaged(id);
-  co_return std::move(data);
-}
-
 template <class Message>
 conversation<result<Message>> read_stored_message(std::string id) {
-  Message out;
-  if (!out.ParseFromString(co_await co_await read_object(id)))
-    co_return object_is_damaged(id);
-  co_return out;
+  object_queue objects;
+  objects.push(std::move(id));
+  co_return co_await objects.pop_as<Message>();
+}
+
+/// @param begun See `object_queue`.
+conversation<result<std::string>> read_object(std::string id,
+                                              stream::step* begun = nullptr) {
+  object_queue objects{begun};
+  objects.push(std::move(id));
+  co_return co_await objects.pop();
 }
 
 /// Returns the id of the checkpoint's tree, or puts a small one into *out*.
@@ -138,16 +106,9 @@ conversation<result<found_files>> find_files(file_source source,
   } else if (source.checkpoint_of) {
     tree = co_await co_await find_checkpoint(out);
   } else {
-    proto::Request request;
-    request.mutable_outputs()->set_id(source.task);
-    request.mutable_outputs()->set_after(after);
-    request.mutable_outputs()->set_with_undeclared(true);
-    out.outputs = (co_await granted{request}).outputs();
-    auto& warning = out.warning = out.outputs.warning();
-    if (out.outputs.is_removed())
-      warning.append(warning.empty() ? "" : "; ").append(removed_outputs_text);
-    if (out.outputs.omits_undeclared())
-      warning.append(warning.empty() ? "" : "; ").append(undeclared_text);
+    out.outputs
+      = (co_await granted{outputs_request(source.task, after)}).outputs();
+    out.warning = warning_about_outputs(out.outputs);
     tree = out.outputs.tree().id();
   }
   if (!tree.empty())
@@ -299,6 +260,12 @@ void add_file_routes(std::vector<route>& xs) {
                 {{"path"}},
                 body_use::none,
                 streaming{open_task_file<outputs_in>}});
+  xs.push_back({"GET",
+                "/v1/archives/{id}",
+                "getArchive",
+                {{"path"}},
+                body_use::none,
+                streaming{open_archive}});
   xs.push_back({"GET",
                 "/v1/checkpoints/{id}",
                 "listCheckpoint",

@@ -12,9 +12,9 @@ from page_parts import table
 Json = dict[str, Any]
 
 # Headings by the first part of a path. All other routes come last, below OTHERS.
-HEADINGS = {"tasks": "Tasks", "inputs": "Files", "files": "Files", "leases": "Leases", "flows": "Flows",
-            "triggers": "Triggers", "calendars": "Triggers", "events": "Events", "services": "Services",
-            "traffic": "Services", "nodes": "Nodes"}
+HEADINGS = {"tasks": "Tasks", "inputs": "Files", "files": "Files", "archives": "Files", "leases": "Leases",
+            "flows": "Flows", "triggers": "Triggers", "calendars": "Triggers", "events": "Events",
+            "services": "Services", "traffic": "Services", "nodes": "Nodes"}
 # The heading for the routes that HEADINGS does not cover.
 OTHERS = "Cluster and gateway"
 

@@ -6,15 +6,19 @@ import datetime
 import itertools
 import json
 import os
+import pathlib
 import pickle
 import random
 import re
 import shutil
+import subprocess
 import sys
+import unittest.mock
 import warnings
 
 import coppice
 from harness.clocked_cluster import eventually
+from coppice import _download
 from coppice._options import FIELDS, CommandOptions, command_spec
 from real_cluster import ROOT, ClusterTest, cli, make_certificate
 from harness.seeds import first_seed
@@ -93,6 +97,48 @@ class ClientTest(ClusterTest):
         self.assertRaisesRegex(coppice.Error, "is a link", task.get)
         self.assertEqual(os.listdir("elsewhere"), [])
         self.assertRaises(FileNotFoundError, task.get, "other")
+
+    def test_no_entry_of_an_archive_is_written_outside(self):
+        download = _download.Download(self.client._gateways, self.client.submit({"kind": "noop"}).id, self.home / "to")
+        download.place("link", {"kind": "LINK", "target": str(self.home)}, None)
+        for path in "../a", f"{self.home}/a", "b/../../a", "", "link/a":
+            self.assertRaises(coppice.Error, download.place, path, {}, lambda _: None)
+        self.assertEqual(os.listdir(), ["to"])
+
+    def test_all_outputs_arrive_in_one_archive(self):
+        (folder := pathlib.Path("d", "é" * 60)).mkdir(parents=True)
+        dice = random.Random(first_seed() + 2)
+        for name, size in {"empty": 0, "block": 512, ".hidden": 5, "large": 600_000, "a\nb": 70_000}.items():
+            (folder / name).write_bytes(dice.randbytes(size))
+        for number in range(100):
+            pathlib.Path("d", str(number)).write_bytes(dice.randbytes(4000))
+        os.symlink(f"{folder.name}/large", "d/link")
+        os.mkdir("d/void")
+        os.chmod("d/0", 0o700)
+        job = self.client.map(["mv", "d", "out"], range(2), input="d", output="out")
+        with unittest.mock.patch.object(_download, "find_outputs", side_effect=AssertionError):
+            self.assertEqual(len(job.get(to="all")), 2 * 106)
+            self.assertEqual(job.get("[1]/*/?*/*den", to="some"), [pathlib.Path("some/1/out", folder.name, ".hidden")])
+        with open("outputs.tar", "wb") as file:
+            self.client._gateways.fetch(f"/v1/archives/{job.id}/1?path=out", file)
+        subprocess.run(["tar", "-xf", "outputs.tar"], check=True)
+        for x in "all/0/out", "all/1/out", "out":
+            self.assertEqual(os.system(f"diff -r --no-dereference d {x} && test -x {x}/0"), 0)
+
+    def test_get_continues_after_a_cut(self):
+        task = self.client.run(["sh", "-c", "mkdir o; for x in a b c; do yes $x | head -c 9999 >o/$x; done"],
+                               output="o")
+        client, paths = self.lossy_client()
+        task.wait()
+        self.assertEqual([x.read_text() for x in client.task(task.id).get()], [f"{x}\n" * 4999 + x for x in "abc"])
+        self.assertEqual((paths.count(f"/v1/files/{task.id}/content"), sorted(os.listdir("o"))), (2 * 2, list("abc")))
+
+    def test_an_archive_has_undeclared_outputs_only_for_those_who_may_read_them(self):
+        task = self.client.run(["sh", "-c", "echo 1 >left"])
+        viewer = coppice.Client(token=cli("token", "create", "archives", "--role=viewer"))
+        with unittest.mock.patch.object(_download, "find_outputs", side_effect=AssertionError):
+            self.assertEqual(task.get(), [pathlib.Path("left")])
+            self.assertRaisesRegex(FileNotFoundError, "has no outputs; task .*owner", viewer.task(task.id).get)
 
     def test_get_keeps_local_edits(self):
         def run():

@@ -4,16 +4,19 @@
 
 from __future__ import annotations
 
+import functools
 import os
+import re
 import uuid
-from collections.abc import Iterator
+from collections.abc import Callable, Iterable, Iterator
 from pathlib import Path, PurePosixPath
 from typing import IO, NamedTuple
 
+from ._archive import Archive
 from ._edits import LocalEdits
-from ._errors import Error
+from ._errors import Error, Refused, Unavailable
 from ._gateways import Gateways, target
-from ._scan import agrees, stays_inside
+from ._scan import agrees
 from ._values import Json
 
 
@@ -42,14 +45,20 @@ def find_outputs(gateways: Gateways, task: str, pattern: PurePosixPath, notes: l
             path = prefix / entry["path"]
             if is_selected(path, pattern):
                 yield Output(path, target("files", task, "content", path=entry["path"]), entry)
-        for part in page.get("unstored", []):
-            if agrees(folder := prefix / part.get("name", ""), pattern):
-                inner = PurePosixPath(*pattern.parts[len(folder.parts):])
-                for x in find_in_folder(gateways, part["id"], 0, inner, notes):
-                    yield x._replace(path=folder / x.path)
+        yield from find_unstored(gateways, page, pattern, notes, prefix)
         for part in page.get("parts", []):
             if agrees(prefix / part["name"], pattern):
                 yield from find_outputs(gateways, part["id"], pattern, notes, prefix / part["name"])
+
+
+def find_unstored(gateways: Gateways, page: Json, pattern: PurePosixPath, notes: list[str],
+                  prefix: PurePosixPath = PurePosixPath()) -> Iterator[Output]:
+    """Yields the outputs that match, of those parts in a listing whose files are only in their working folders."""
+    for part in page.get("unstored", []):
+        if agrees(folder := prefix / part.get("name", ""), pattern):
+            inner = PurePosixPath(*pattern.parts[len(folder.parts):])
+            for x in find_in_folder(gateways, part["id"], 0, inner, notes):
+                yield x._replace(path=folder / x.path)
 
 
 def find_checkpoint(gateways: Gateways, task: str, attempt: int, pattern: PurePosixPath,
@@ -90,32 +99,72 @@ def copy_output(gateways: Gateways, x: Output, sink: IO[bytes]) -> None:
         raise Error(f"the output '{x.path}' has arrived with the wrong size")
 
 
-def make_folders(root: Path, below: PurePosixPath) -> None:
+def make_folders(root: Path, below: Iterable[str]) -> Path:
+    """Creates the folders with the names *below* inside each other, and returns the last."""
     root.mkdir(parents=True, exist_ok=True)
-    for part in below.parts:
+    for part in below:
         root /= part
         if root.is_symlink():
             raise Error(f"'{root}' is a link, and outputs are not written through links")
         root.mkdir(exist_ok=True)
+    return root
 
 
-def place_output(gateways: Gateways, x: Output, root: Path, edits: LocalEdits) -> Path:
-    """Downloads one output, which appears complete or not at all. Writes nothing outside *root*."""
-    if not x.path.parts or not stays_inside(str(x.path)):
-        raise Error(f"the output '{x.path}' would be outside '{root}'")
-    place, kind, mode = root / x.path, x.entry.get("kind"), x.entry.get("mode", 0) & 0o777
-    make_folders(root, x.path if kind == "FOLDER" else x.path.parent)
-    if kind == "FOLDER":
-        place.chmod(mode | 0o700)
-        return place
-    draft = place.with_name(f".coppice-{uuid.uuid4().hex}")
-    try:
-        if kind == "LINK":
-            draft.symlink_to(x.entry["target"])
-        else:
-            with open(draft, "xb") as file:
-                os.fchmod(file.fileno(), mode)
-                copy_output(gateways, x, file)
-        return edits.replace(place, draft)
-    finally:
-        draft.unlink(missing_ok=True)
+def widen(pattern: PurePosixPath) -> str:
+    """Returns a pattern for the gateway that selects at least the same. Its other wildcards differ from Python's."""
+    return "/".join(x if re.fullmatch(r"([^?\[]|\[[\w-]+\])*", x, re.ASCII) else "*" for x in pattern.parts)
+
+
+class Download:
+    """Writes the files of one task below *root*, and nothing outside it. Each appears complete or not at all."""
+
+    def __init__(self, gateways: Gateways, task: str, root: Path) -> None:
+        self.gateways, self.root, self.edits = gateways, root, LocalEdits(gateways, task)
+        #: Where each output is; None for a folder.
+        self.placed: dict[str, Path | None] = {}
+        #: The names that lead to the last folder, which is known to exist and to be no link, and a draft in it.
+        self.folder: list[str] | None = None
+        self.draft = root
+
+    def add_outputs(self, task: str, pattern: PurePosixPath, notes: list[str]) -> None:
+        """Downloads the outputs that match, and appends the warnings of their tasks to *notes*."""
+        try:
+            with self.gateways.stream(target("archives", task, path=widen(pattern))) as answer:
+                for entry in (archive := Archive(answer)).entries():
+                    if not pattern.parts or is_selected(PurePosixPath(entry["path"]), pattern):
+                        self.place(entry["path"], entry, archive.copy)
+        except (Unavailable, Refused):  # Requests for single files are retried, and their errors name the cause.
+            return self.add(find_outputs(self.gateways, task, pattern, notes))
+        for page in archive.comments:
+            notes += [page["warning"]] if "warning" in page else []
+            self.add(find_unstored(self.gateways, page, pattern, notes))
+
+    def add(self, outputs: Iterable[Output]) -> None:
+        """Downloads those *outputs* that are still missing, with a request for each."""
+        for x in list(outputs):
+            if str(x.path) not in self.placed:
+                self.place(str(x.path), x.entry, functools.partial(copy_output, self.gateways, x))
+
+    def place(self, path: str, entry: Json, copy: Callable[[IO[bytes]], None]) -> None:
+        names, kind, mode = path.split("/"), entry.get("kind"), entry.get("mode", 0) & 0o777
+        if not {"", ".", ".."}.isdisjoint(names):
+            raise Error(f"the output '{path}' would be outside '{self.root}'")
+        if (folder := names if kind == "FOLDER" else names[:-1]) != self.folder:
+            self.draft, self.folder = make_folders(self.root, folder) / f".coppice-{uuid.uuid4().hex}", folder
+        if kind == "FOLDER":
+            self.draft.parent.chmod(mode | 0o700)
+            self.placed[path] = None
+            return
+        draft, place = self.draft, self.draft.with_name(names[-1])
+        try:
+            if kind == "LINK":
+                draft.symlink_to(entry["target"])
+            else:
+                with open(draft, "xb") as file:
+                    os.fchmod(file.fileno(), mode)
+                    copy(file)
+            self.edits.replace(place, draft)
+        except BaseException:
+            draft.unlink(missing_ok=True)
+            raise
+        self.placed[path] = place

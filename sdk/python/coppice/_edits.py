@@ -50,7 +50,7 @@ class LocalEdits:
         #: When it was submitted, by this machine's clock.
         self.submitted_at = asked_at - float(info.get("ageMs", "inf")) / 1000 * DRIFT - TICK_SECONDS
 
-    def replace(self, place: Path, draft: Path) -> Path:
+    def replace(self, place: Path, draft: Path) -> None:
         """Renames *draft* to *place*. An edited file there becomes NAME.local, NAME.local2 and so on."""
         if self.has_changed(place, draft) and not are_equal(place, draft):
             copies = (Path(f"{place}.local{n if n > 1 else ''}") for n in itertools.count(1))
@@ -64,7 +64,7 @@ class LocalEdits:
                 new = draft.lstat()
                 os.setxattr(draft, MARK, f"{self.task} {self.now_ms} {new.st_size} {new.st_mtime_ns}".encode(),
                             follow_symlinks=False)
-        return draft.replace(place)
+        os.replace(draft, place)
 
     def has_changed(self, place: Path, draft: Path) -> bool:
         try:

@@ -226,9 +226,20 @@ class Gateways:
 
     def exchange(self, path: str, body: bytes | None, headers: Json, sink: IO[bytes], url: str, timeout: float) -> None:
         """Sends one request to the gateway at `url`, and writes the response body to `sink`."""
-        idle, parts = self.idle.setdefault((os.getpid(), url), []), urllib.parse.urlsplit(url)
         sink.seek(0)
         sink.truncate()
+        with self.response(path, body, headers, url, timeout) as answer:
+            copy_body(answer, sink)
+
+    def stream(self, path: str) -> contextlib.AbstractContextManager[http.client.HTTPResponse]:
+        """Sends a GET to the current gateway, without retries. The block must read the whole body, or raise."""
+        return self.response(path, None, self.identity(), self.urls[self.current], ANSWER_SECONDS)
+
+    @contextlib.contextmanager
+    def response(self, path: str, body: bytes | None, headers: Json, url: str,
+                 timeout: float) -> Iterator[http.client.HTTPResponse]:
+        """Yields the successful response to one request, and then keeps the connection for the next."""
+        idle, parts = self.idle.setdefault((os.getpid(), url), []), urllib.parse.urlsplit(url)
         with contextlib.ExitStack() as on_error:
             with network():
                 try:
@@ -244,7 +255,7 @@ class Gateways:
                 self.was_answered = True
                 if answer.status >= 300:
                     raise problem_of(answer, self.has_reached_gateway)
-            copy_body(answer, sink)
+            yield answer
             if self.keeper and parts.scheme == "https" and (update := answer.getheader("Coppice-Addresses")):
                 # Other threads have indexes into the list, so it only grows.
                 self.urls += [x for x in self.keeper.learn(update) if x not in self.urls]

@@ -15,8 +15,7 @@ from collections.abc import Iterable, Iterator, Mapping
 from pathlib import Path, PurePosixPath
 from typing import TYPE_CHECKING, Any, Literal
 
-from ._download import Output, copy_output, find_checkpoint, find_in_folder, find_outputs, place_output
-from ._edits import LocalEdits
+from ._download import Download, copy_output, find_checkpoint, find_in_folder, find_outputs
 from ._errors import Error, Refused, TaskFailed, Unavailable
 from ._follow import follow_lines
 from ._gateways import Gateways, target
@@ -195,19 +194,31 @@ class Task:
         """
         if isinstance(attempt, str) and attempt != "last":
             raise ValueError(f"{attempt!r} is neither the number of an attempt nor 'last'")
-        found = (self._outputs(path, partial) if attempt is None and not checkpoint
-                 else self._unfinished_files(path, attempt if isinstance(attempt, int) else 0, checkpoint))
-        edits = LocalEdits(self._gateways, self.id)
-        placed = [(x, place_output(self._gateways, x, Path(to), edits)) for x in found]
-        return [place for x, place in placed if x.entry.get("kind") != "FOLDER"]
+        notes: list[str] = []
+        if attempt is None and not checkpoint:
+            task = (self.wait() if partial else self._success(None))["id"]
+            (download := Download(self._gateways, task, Path(to))).add_outputs(task, PurePosixPath(path), notes)
+            self._check_outputs(path, bool(download.placed), notes)
+        else:
+            task, find = self.info()["id"], find_checkpoint if checkpoint else find_in_folder
+            download = Download(self._gateways, task, Path(to))
+            download.add(find(self._gateways, task, attempt if isinstance(attempt, int) else 0, PurePosixPath(path),
+                              notes))
+            if not download.placed:
+                raise FileNotFoundError(f"the {'checkpoint' if checkpoint else 'folder'} of {self.id} has no '{path}'")
+            for note in dict.fromkeys(notes):
+                warnings.warn(note, stacklevel=2)
+        return [x for x in download.placed.values() if x]
 
     def read(self, path: AnyPath) -> bytes:
         """Waits as `result` does, and returns one output file."""
-        first, *others = self._outputs(path)
-        if others:
+        notes: list[str] = []
+        found = list(find_outputs(self._gateways, self._success(None)["id"], PurePosixPath(path), notes))
+        self._check_outputs(path, bool(found), notes)
+        if len(found) > 1:
             raise ValueError(f"'{path}' is more than one output; use get()")
         sink = io.BytesIO()
-        copy_output(self._gateways, first, sink)
+        copy_output(self._gateways, found[0], sink)
         return sink.getvalue()
 
     def _changed(self, argv: Iterable[Word] | None, options: Mapping[str, object]) -> Json:
@@ -222,28 +233,13 @@ class Task:
             command.get("files", {}).pop("excludeFrom", None)
         return spec
 
-    def _outputs(self, path: AnyPath, partial: bool = False) -> list[Output]:
-        """Waits for the task, and lists its outputs under `path`. With `partial` the task need not succeed."""
-        info = self.wait() if partial else self._success(None)
-        notes: list[str] = []
-        found = list(find_outputs(self._gateways, info["id"], PurePosixPath(path), notes))
-        if not found:
+    def _check_outputs(self, path: AnyPath, is_found: bool, notes: list[str]) -> None:
+        """Raises FileNotFoundError if no output has matched `path`, and otherwise gives the *notes* as warnings."""
+        if not is_found:
             missing = f"{self.id} has no " + ("outputs" if path == "." else f"output '{path}'")
             raise FileNotFoundError("; ".join([missing, *notes[-1:]]))
         for note in list(dict.fromkeys(notes))[:10]:
             warnings.warn(note, stacklevel=3)
-        return found
-
-    def _unfinished_files(self, path: AnyPath, attempt: int, checkpoint: bool) -> list[Output]:
-        """Lists the files under `path` in a checkpoint, or in the folder of an attempt."""
-        notes: list[str] = []
-        find = find_checkpoint if checkpoint else find_in_folder
-        found = list(find(self._gateways, self.info()["id"], attempt, PurePosixPath(path), notes))
-        if not found:
-            raise FileNotFoundError(f"the {'checkpoint' if checkpoint else 'folder'} of {self.id} has no '{path}'")
-        for note in dict.fromkeys(notes):
-            warnings.warn(note, stacklevel=3)
-        return found
 
     @staticmethod
     def _next_attempt(info: Json, after: int) -> int:

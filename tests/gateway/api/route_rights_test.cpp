@@ -70,6 +70,7 @@ constexpr route_row route_rows[] = {
   {"GET", "/v1/folders/TASK/content?path=a", op, reach::own},
   {"GET", "/v1/files/TASK", viewer, reach::products},
   {"GET", "/v1/files/TASK/content?path=a", viewer, reach::products},
+  {"GET", "/v1/archives/TASK", viewer, reach::products},
 
   {"POST", "/v1/leases", op, reach::nothing, R"({"kinds": ["k"], "client": "c"})"},
   {"POST", "/v1/leases", op, reach::products, R"({"kinds": ["private-queue"], "client": "c", "queue": "q", "product": "PRODUCT"})"},

@@ -199,6 +199,7 @@ def check_colleagues(x):
     x.forbids("cy", "get", left)
     assert x.http("cy", "GET", f"/v1/files/{left}/content?path=left")[0] == 403
     assert x.http("ann", "GET", f"/v1/files/{left}/content?path=left") == (200, f"{HIDDEN}\n")
+    assert [HIDDEN in x.http(who, "GET", f"/v1/archives/{left}")[1] for who in ("ann", "cy")] == [True, False]
     assert all(" left" in x.ask("files", left, client=who) for who in ("ann", "otto"))
 
 
