@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "gateway/api/body_types.hpp"
 #include "gateway/api/routes.hpp"
 #include "gateway/http/problem.hpp"
 #include "gateway/http/router.hpp"
@@ -85,21 +86,15 @@ std::optional<error> check_query(const route& what,
   return std::nullopt;
 }
 
-/// Only this type, which no HTML form can send.
-bool is_json(std::string_view type) {
-  type = type.substr(0, type.find(';'));
-  while (!type.empty() && type.back() == ' ')
-    type.remove_suffix(1);
-  return equals_ignoring_case(type, "application/json");
-}
-
 std::optional<http::response> check_body(const route& what,
                                          const http::request& x) {
   if (what.body == body_use::none && !x.body.empty())
     return http::problem(400, "invalid_argument", "this path takes no body");
   if (what.body == body_use::required && x.body.empty())
     return http::problem(400, "invalid_argument", "the body is missing");
-  if (!x.body.empty() && !is_json(http::find_header(x.headers, "content-type")))
+  // Only types that no HTML form can send.
+  if (!x.body.empty() && !has_content_type(x.headers, "application/json")
+      && !has_raw_body(what, x.headers))
     return http::problem(415, "unsupported_media_type",
                          "the Content-Type of the body must be"
                          " application/json");
@@ -156,7 +151,9 @@ route_request(http::request&& x, const token_book* known, int64_t now_ms) {
     return refuse(http::problem(*bad));
   if (auto bad = check_body(what, x))
     return refuse(std::move(*bad));
-  auto body = read_user_text(std::move(x.body), "the body");
+  auto body = has_raw_body(what, x.headers)
+                ? result<std::string>{std::move(x.body)}
+                : read_user_text(std::move(x.body), "the body");
   if (!body)
     return refuse(http::problem(body.error()));
   // Probes are answered before the tokens are known.

@@ -3,6 +3,7 @@
 
 // The routes that store the input files of tasks.
 
+#include "gateway/api/body_types.hpp"
 #include "gateway/api/handlers.hpp"
 #include "gateway/api/stream.hpp"
 #include "gateway/http/problem.hpp"
@@ -12,8 +13,6 @@
 #include "runtime/json/proto_json.hpp"
 #include "runtime/spec/item_table.hpp"
 #include "runtime/text/user_text.hpp"
-
-#include <google/protobuf/stubs/strutil.h>
 
 #include <algorithm>
 #include <memory>
@@ -127,29 +126,31 @@ result<stream_ptr> open_input(const call& x) {
                                                    charged_product(x))};
 }
 
-/// Fast path for a JSON body without whitespace or escapes; several times
-/// faster than `from_json`.
-bool read_plain_chunks(std::string_view json, proto::InputChunks& out) {
-  proto::InputChunks read;
-  for (std::string_view before = R"({"chunks":[")"; json != "\"]}";
-       before = "\",\"") {
-    auto end = json.find('"', before.size());
-    if (!json.starts_with(before) || end == json.npos
-        || !google::protobuf::Base64Unescape(
-          {json.data() + before.size(), end - before.size()},
-          read.add_chunks()))
-      return false;
-    json.remove_prefix(end);
+constexpr std::string_view raw_chunks_type = "application/octet-stream";
+
+/// Reads chunks that each follow their size, which has four bytes with the most
+/// significant first.
+result<> read_raw_chunks(std::string_view body, proto::InputChunks& out) {
+  constexpr size_t size_bytes = 4;
+  // The caller refuses a chunk too many.
+  while (!body.empty()
+         && std::cmp_less_equal(out.chunks_size(), max_message_objects)) {
+    size_t size = 0;
+    for (auto c : body.substr(0, size_bytes))
+      size = size << 8 | static_cast<unsigned char>(c);
+    if (body.size() < size_bytes + size)
+      return error{ec::invalid_argument, "the last chunk is cut off"};
+    out.add_chunks(std::string{body.substr(size_bytes, size)});
+    body.remove_prefix(size_bytes + size);
   }
-  out = std::move(read);
-  return true;
+  return ok();
 }
 
 result<stream_ptr> open_chunks(const call& x) {
   proto::InputChunks body;
-  if (auto read
-      = read_plain_chunks(x.body, body) ? ok() : from_json(x.body, body);
-      !read)
+  if (has_content_type(x.headers, raw_chunks_type))
+    COPPICE_TRY(read_raw_chunks(x.body, body));
+  else if (auto read = from_json(x.body, body); !read)
     return error{ec::invalid_argument,
                  "not a list of chunks in JSON: " + read.error().message};
   auto fits
@@ -188,6 +189,12 @@ http::response answer_table(const call& x) {
 }
 
 } // namespace
+
+bool has_raw_body(const route& what, const http::header_list& headers) {
+  auto* how = std::get_if<streaming>(&what.serve);
+  return how && how->open == open_chunks
+         && has_content_type(headers, raw_chunks_type);
+}
 
 void add_input_routes(std::vector<route>& xs) {
   auto add = [&](auto path, auto operation, streaming serve) -> route& {

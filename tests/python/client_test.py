@@ -68,6 +68,16 @@ class ClientTest(ClusterTest):
         self.client.run(["mv", "d", "out"], input="d", output="out").get(to="back")
         self.assertEqual(os.system("diff -r --no-dereference -x .git d back/out && test -x back/out/e/f"), 0)
 
+    def test_raw_chunks_are_checked_and_never_read_as_text(self):
+        def send(body, path="/v1/inputs/chunks"):
+            return self.client._gateways.ask(path, body, body_type="application/octet-stream")
+        for why, body in (("cut off", b"\0\0"), ("cut off", b"\0\0\0\2a"), ("1 byte to", bytes(4)),
+                          ("1 byte to", b"\0\4\0\1" + bytes(262_145)), ("1 to 1000", b"\0\0\0\1a" * 1001),
+                          ("cut off", b"\xef\xbb\xbf\0\0\0\1a")):
+            self.assertRaisesRegex(coppice.Refused, why, send, body)
+        self.assertRaisesRegex(coppice.Refused, "application/json", send, b"{}", "/v1/inputs")
+        self.assertEqual(send(b"\0\0\0\1a"), {})
+
     def test_a_task_is_corrected(self):
         (self.home / "job.sh").write_text("exit 1")
         task = self.client.run(["sh", "job.sh"], input="job.sh", output="uot", attempts=1, delay="1h")

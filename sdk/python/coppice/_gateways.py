@@ -32,6 +32,7 @@ from ._values import AnyPath, Json, to_json
 
 #: The package also runs without being installed, so it cannot look up its version.
 USER_AGENT = "coppice-python/0.14"
+JSON_TYPE = "application/json"
 CONNECT_SECONDS = 3.0
 #: The timeout of one request to one gateway.
 ANSWER_SECONDS = 20.0
@@ -138,7 +139,7 @@ class Gateways:
         return restore, (self.urls, key, self.ca, self.patience, self.credential, self.is_named)
 
     def ask(self, path: str, body: object = None, *, key: str = "", within: float | None = None,
-            needs: str = "") -> Json:
+            needs: str = "", body_type: str = JSON_TYPE) -> Json:
         """Sends a GET, or a POST if there is a *body*, and returns the JSON response.
 
         *within* limits the total time in seconds. A response without the field *needs* is not from a gateway.
@@ -155,13 +156,13 @@ class Gateways:
         sink = io.BytesIO()
         out: Json = {}
         self.fetch(path, sink, body if body is None or isinstance(body, bytes) else to_json(body).encode(), key, within,
-                   read)
+                   read, body_type)
         return out
 
     def fetch(self, path: str, sink: IO[bytes], body: bytes | None = None, key: str = "", within: float | None = None,
-              check: Callable[[], None] = lambda: None) -> None:
+              check: Callable[[], None] = lambda: None, body_type: str = JSON_TYPE) -> None:
         """Writes the whole body of one response to *sink*. Retries if *check* raises Unavailable."""
-        headers = {"Content-Type": body and "application/json", "Idempotency-Key": key.encode(), **self.identity(),
+        headers = {"Content-Type": body and body_type, "Idempotency-Key": key.encode(), **self.identity(),
                    "Coppice-Known-Addresses": self.keeper and self.keeper.known()}
         send = functools.partial(self.exchange, path, body, {name: x for name, x in headers.items() if x}, sink)
         began, pause = time.monotonic(), 0.01

@@ -54,13 +54,23 @@ def batches(places: list[Place]) -> Iterator[list[Place]]:
         yield batch
 
 
+def send_batch(gateways: Gateways, product: str, chunks: list[bytes]) -> None:
+    path, body = target("inputs", "chunks", product=product), b"".join(len(x).to_bytes(4, "big") + x for x in chunks)
+    try:
+        gateways.ask(path, body, body_type="application/octet-stream")
+    except Refused as why:  # For 0.13.
+        if why.code != "unsupported_media_type":
+            raise
+        gateways.ask(path, b'{"chunks":["' + b'","'.join(map(base64.b64encode, chunks)) + b'"]}')
+
+
 def send_batches(gateways: Gateways, product: str, places: list[Place]) -> None:
     """Uploads chunks for up to TOUCH_SECONDS. On a fast connection, a second thread uploads in parallel."""
     def work() -> None:
         try:
             while not failures and time.monotonic() < until and (batch := next(pending, None)):
-                began, texts = time.monotonic(), b'","'.join(base64.b64encode(read_chunk(*x)) for x in batch)
-                gateways.ask(target("inputs", "chunks", product=product), b'{"chunks":["' + texts + b'"]}')
+                began = time.monotonic()
+                send_batch(gateways, product, [read_chunk(*x) for x in batch])
                 if not helper.ident and time.monotonic() - began < 1:
                     with contextlib.suppress(RuntimeError):  # No thread starts while the program ends.
                         helper.start()
