@@ -12,10 +12,6 @@ using namespace std::chrono_literals;
 namespace {
 
 struct fixture : manager_fixture {
-  fixture() {
-    replicator_options.threads = false;
-  }
-
   proto::Reply ask_for(uint64_t copy, uint64_t offset = 0) {
     proto::Request x;
     x.mutable_backup()->set_group("shard-0");

@@ -16,6 +16,7 @@ manager_fixture::manager_fixture()
   replicator_options.raft.max_inflight_bytes = size_t{32} << 20;
   replicator_options.dir = folder.path();
   replicator_options.reserve_bytes = 0;
+  replicator_options.threads = false;
   tracker_options.lease = std::chrono::seconds{1};
   tracker_options.stop_grace = std::chrono::seconds{1};
 }

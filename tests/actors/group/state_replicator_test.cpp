@@ -7,8 +7,6 @@
 #include "tests/actors/manager_fixture.hpp"
 #include "tests/support/log_counter.hpp"
 
-#include <thread>
-
 using namespace coppice;
 using namespace coppice::test;
 using namespace std::chrono_literals;
@@ -412,23 +410,18 @@ CAF_TEST(a copy of the tables that the disk refuses has a pause after it) {
   wanted.set_from(2);
   wanted.set_to(1);
   wanted.mutable_tables_wanted();
-  auto ask_until = [&](int n) {
-    // A real thread makes the copies.
-    while (refusals.count() < n) {
-      self->send(replicator, wanted);
-      consume_messages();
-      std::this_thread::yield();
-    }
-  };
-  ask_until(1);
-  for (auto i = 0; i < 24; ++i) { // As often as a member that is behind asks.
-    pass(200ms);
+  auto ask = [&] {
     self->send(replicator, wanted);
     consume_messages();
+  };
+  ask();
+  for (auto i = 0; i < 24; ++i) { // As often as a member that is behind asks.
+    pass(200ms);
+    ask();
   }
   CAF_CHECK_EQUAL(refusals.count(), 1);
   pass(400ms);
-  ask_until(2);
+  ask();
   CAF_CHECK_EQUAL(refusals.count(), 2);
 }
 
