@@ -21,7 +21,8 @@ constexpr std::chrono::seconds abandon_delay{1};
 
 /// Returns whether the stop of *x* leaves it the time to store its checkpoint.
 bool may_finish_saving(const worker_attempt& x, proto::Reason why) {
-  return is_move(why) || resumes(x.spec->exec());
+  return is_move(why) || resumes(x.spec->exec())
+         || (why == proto::ATTEMPT_TIMEOUT && x.is_command());
 }
 
 } // namespace

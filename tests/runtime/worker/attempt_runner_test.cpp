@@ -89,6 +89,15 @@ CAF_TEST(an exit that the stop has not reached counts) {
   CAF_CHECK(aut.table().end_of(key)->outcome() == proto::SUCCEEDED);
 }
 
+CAF_TEST(the upload of a last checkpoint outlasts the stop at the limit) {
+  CAF_CHECK(stops_after(10s));
+  aut.on_run_event(step, {key, run_transfers{"storing its checkpoint", true}});
+  stops_after(60s);
+  CAF_CHECK(!aut.table().end_of(key));
+  aut.on_run_event(step, {key, run_ended{failed("signal_15", "")}});
+  CAF_CHECK(aut.table().end_of(key)->reason() == proto::ATTEMPT_TIMEOUT);
+}
+
 CAF_TEST(an attempt that ends after it was given up is released again) {
   CAF_CHECK(stops_after(10s));
   stops_after(1h);
