@@ -106,7 +106,8 @@ class VersionTest(unittest.TestCase):
 
     def test_timed_waits_do_not_depend_on_the_date(self):
         calls = output("nm", "--dynamic", "--undefined-only", BINARY)
-        self.assertEqual([x for x in ("pthread_cond_clockwait", "pthread_mutex_clocklock") if x not in calls], [])
+        self.assertIn("pthread_cond_clockwait", calls)
+        self.assertNotIn("pthread_mutex_timedlock", calls)
 
     def test_openssl_is_loaded_by_its_first_call(self):
         with tempfile.TemporaryDirectory() as name:
