@@ -70,6 +70,11 @@ result<access_keys> parse_keys(std::string_view text, std::string_view bucket) {
     auto key = to_lower(trim_and_unquote(line.substr(0, equals)));
     auto rest = line.substr(std::min(equals + 1, line.size()));
     auto value = trim_and_unquote(rest);
+    if (auto style = to_lower(value); key == "addressing_style"
+                                      && style != "virtual" && style != "path"
+                                      && style != "auto")
+      return error{ec::invalid_argument,
+                   "addressing_style must be virtual, path or auto"};
     if (key == "aws_access_key_id")
       sections[section].id = value;
     else if (key == "aws_secret_access_key")

@@ -92,6 +92,8 @@ CAF_TEST(a bucket has a URL and its objects have keys) {
     = parse_keys("credential_process=x\naddressing_style = virtual", "b");
   CAF_CHECK(url_of(bucket, keys.value().is_virtual_host)
             == "https://data.s3.example.com:9000/");
+  CAF_CHECK(!parse_keys("credential_process=x\naddressing_style=vhost", "b"));
+  CAF_CHECK(parse_keys("credential_process=x\naddressing_style=path", "b"));
   for (auto* wrong : {"data", "s3://", "s3://a/../b", "s3://a b", "s3://a?x"})
     CAF_CHECK(!parse_store(wrong));
   CAF_CHECK(!parse_endpoint("host:9000") && !parse_endpoint("http://a/b"));
