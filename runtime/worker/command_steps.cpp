@@ -97,6 +97,13 @@ void command_steps::launch(command_step& step) {
   step.add(command_actions::launch{});
 }
 
+void command_steps::end_before_launch(command_step& step) {
+  if (origin_.taken_over)
+    leave_folder(step, origin_.taken_over->is_ahead() ? folder_use::unsaved_work
+                                                      : folder_use::saved_work);
+  on_not_started(step, refused_by_node("it was stopped"));
+}
+
 void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
                             proto::Reason why) {
   // The order was sent before the EXECUTOR received `run_succeeded`, which
@@ -107,8 +114,9 @@ void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
   if (why == proto::ATTEMPT_TIMEOUT && has_end() && !is_stopped())
     return;
   stop_ = why;
-  if (phase_ == command_phase::ready)
-    return on_not_started(step, refused_by_node("it was stopped"));
+  if (phase_ == command_phase::ready
+      || std::exchange(is_launch_withheld_, false))
+    return end_before_launch(step);
   end_write_wait(step);
   drop_round(step);
   is_killed_ = is_killed_ || grace.count() == 0;

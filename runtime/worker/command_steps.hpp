@@ -107,6 +107,11 @@ public:
   void on_started(command_step& step, int64_t at_ms,
                   int64_t warned_after_ms = 0);
 
+  /// The launcher was not asked, because `on_stop` will follow.
+  void on_launch_withheld() {
+    is_launch_withheld_ = true;
+  }
+
   /// The job `fetch_inputs` or the launch has failed.
   void on_not_started(command_step& step, attempt_end end);
 
@@ -271,6 +276,8 @@ private:
   void launch_when_ready(command_step& step);
 
   void launch(command_step& step);
+
+  void end_before_launch(command_step& step);
 
   /// Ends the phase `exit_held`.
   void release_exit(command_step& step, bool is_stopped);
@@ -440,6 +447,7 @@ private:
   /// The command was told to stop without a grace period, so not even its
   /// checkpoint is saved.
   bool is_killed_ = false;
+  bool is_launch_withheld_ = false;
 
   /// The deferred exit; set only in the phase `exit_held`.
   std::unique_ptr<process_exit> held_exit_;

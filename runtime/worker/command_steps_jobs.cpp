@@ -112,11 +112,8 @@ void command_steps::on_inputs_fetched(command_step& step, spec_ptr spec,
                                       command_origin origin) {
   spec_ = std::move(spec);
   origin_ = std::move(origin);
-  if (origin_.taken_over && is_stopped())
-    leave_folder(step, origin_.taken_over->is_ahead() ? folder_use::unsaved_work
-                                                      : folder_use::saved_work);
   if (is_stopped())
-    return on_not_started(step, refused_by_node("it was stopped"));
+    return end_before_launch(step);
   end_transfer(step);
   if (record().has_success()) {
     end_ = record().success();

@@ -35,11 +35,13 @@ constexpr auto max_output_check_interval = 500ms;
 /// The EXECUTOR's control of a command.
 class exec_control : public run_control {
 public:
-  exec_control(exec_host_actor host, uint64_t id)
+  exec_control(exec_host_actor host, uint64_t id, cancel_flag is_stop_sent)
     : host_(std::move(host)),
-      id_(id) {}
+      id_(id),
+      is_stop_sent_(std::move(is_stop_sent)) {}
 
   void stop(std::chrono::milliseconds grace, proto::Reason why) override {
+    *is_stop_sent_ = true;
     stop_command x;
     x.stop.set_id(id_);
     x.stop.set_grace_ms(static_cast<uint64_t>(grace.count()));
@@ -93,6 +95,7 @@ public:
 private:
   exec_host_actor host_;
   uint64_t id_;
+  cancel_flag is_stop_sent_;
 };
 
 /// Masks secrets in an event of a command. A result with a secret is dropped,
@@ -117,8 +120,10 @@ run_starter exec_starter(exec_host_actor host) {
   return [host](const run_observer& observer, run_start start) {
     if (start.launch_id == 0)
       start.launch_id = next_launch_id();
-    run_control_ptr out = std::make_unique<exec_control>(host, start.launch_id);
-    caf::anon_send(host, start_exec{observer, std::move(start)});
+    auto is_stop_sent = std::make_shared<std::atomic<bool>>();
+    run_control_ptr out
+      = std::make_unique<exec_control>(host, start.launch_id, is_stop_sent);
+    caf::anon_send(host, start_exec{observer, std::move(start), is_stop_sent});
     return out;
   };
 }

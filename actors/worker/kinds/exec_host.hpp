@@ -57,6 +57,9 @@ namespace coppice {
 struct start_exec {
   run_observer observer;
   run_start start;
+  /// Set as soon as the EXECUTOR stops the attempt. Its order may wait long in
+  /// the mailbox while EXEC_HOST is blocked by a disk.
+  cancel_flag is_stop_sent;
 };
 
 /// See `worker_actions::order_rank`.
@@ -247,6 +250,7 @@ struct exec_attempt {
   exec_attempt(start_exec x, const exec_host_options& options)
     : observer(std::move(x.observer)),
       start(std::move(x.start)),
+      is_stop_sent(std::move(x.is_stop_sent)),
       steps(start, options.holds_exits, start.has_store),
       guard(start.log_file, start.output),
       masks(start.is_adopted
@@ -267,6 +271,8 @@ struct exec_attempt {
 
   run_observer observer;
   run_start start;
+  /// See `start_exec`.
+  cancel_flag is_stop_sent;
   command_steps steps;
   /// Keeps the log file within its size limit.
   output_guard guard;

@@ -155,6 +155,10 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
       *note->mutable_taken_over() = *origin.taken_over;
     command.value().set_note(note->SerializeAsString());
   }
+  // The steps above wait for the disk. An attempt that was given up meanwhile
+  // may have lost its folder, and another node may run the task already.
+  if (*x.is_stop_sent)
+    return x.steps.on_launch_withheld();
   self->send(options.launcher,
              launch_command{std::move(command.value()),
                             caf::actor_cast<launch_observer>(self)});

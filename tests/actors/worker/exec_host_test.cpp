@@ -397,4 +397,12 @@ CAF_TEST(a stop is passed on with its grace) {
   CAF_CHECK_EQUAL(log->stopped[0].reason(), proto::STALLED);
 }
 
+CAF_TEST(a command that is stopped before its launch does not start) {
+  start.spec = std::make_shared<proto::TaskSpec>(spec);
+  exec_starter(host)(observer, start)->stop(1s, proto::STALLED);
+  consume_messages();
+  CAF_CHECK(log->launched.empty());
+  CAF_CHECK_EQUAL(end().error().message(), "it was stopped");
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
