@@ -66,10 +66,10 @@ result<> check_split_files(const definition_file& x) {
 
 /// Uploads the rows of a long table.
 cli_result<> store_rows(context& ctx, proto::Table& rows, proto::FlowJob& x,
-                        std::string_view product) {
+                        std::string_view product, bool has_old_format) {
   auto& split = *x.mutable_task()->mutable_split();
   // For 0.13. Its leader knows only the rows in `split`.
-  if (COPPICE_TRY(ctx.find_format()) < safe_defaults_format) {
+  if (has_old_format) {
     split.clear_stored_items();
     split.clear_count();
     x.set_split(as_split_text(rows));
@@ -168,8 +168,10 @@ cli_result<> local_definitions::store(context& ctx, proto::Flow& x,
         = inputs_.store(ctx, *job.mutable_task(), base, product, rows);
         code != exit_code::success)
       return code;
-    if (rows && job.task().split().stored_items() == unstored_rows_id())
-      COPPICE_TRY(store_rows(ctx, rows->table(), job, product));
+    if (!rows || job.task().split().stored_items() != unstored_rows_id())
+      continue;
+    auto is_old = COPPICE_TRY(has_old_format(ctx));
+    COPPICE_TRY(store_rows(ctx, rows->table(), job, product, is_old));
   }
   return ok();
 }
@@ -183,6 +185,12 @@ cli_result<> local_definitions::store(context& ctx, proto::Trigger& x,
   if (code != exit_code::success)
     return code;
   return ok();
+}
+
+cli_result<bool> local_definitions::has_old_format(context& ctx) {
+  if (!format_)
+    format_ = COPPICE_TRY(ctx.find_format());
+  return *format_ < safe_defaults_format;
 }
 
 result<bool>

@@ -16,7 +16,6 @@
 #include "runtime/stable_hash.hpp"
 #include "runtime/text/strings.hpp"
 #include "runtime/trigger/trigger_circles.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -238,7 +237,7 @@ uint64_t id_of_file(const std::string& file) {
 
 /// Adds the removal of the definitions that have left the files, or names them.
 cli_result<> add_leftovers(context& ctx, const apply_input& order,
-                           uint32_t format, proto::ChangeFlowsRequest& out,
+                           bool has_old_format, proto::ChangeFlowsRequest& out,
                            apply_summary& summary) {
   auto& change = *out.mutable_change();
   proto::Request request;
@@ -247,8 +246,7 @@ cli_result<> add_leftovers(context& ctx, const apply_input& order,
   if (request.flows().ByteSizeLong() > 0)
     reply = COPPICE_TRY(ctx.ask(request));
   // For 0.13. Its leader would remove a trigger that has a backlog.
-  auto prunes = order.prunes
-                && (order.is_prune_explicit || format >= safe_defaults_format);
+  auto prunes = order.prunes && (order.is_prune_explicit || !has_old_format);
   auto [removed, notes] = order.origins.complete(reply.flows(), prunes, change);
   if (!removed.empty())
     *out.mutable_pruned_files() = request.flows().files();
@@ -289,11 +287,11 @@ exit_code apply_all(context& ctx, apply_input order) {
   for (auto& x : *all.mutable_put_triggers())
     COPPICE_TRY(order.local.store(
       ctx, x, folder_of_file(order.other_files.at(x.name()))));
-  auto format = COPPICE_TRY(ctx.find_format());
+  auto has_old_format = COPPICE_TRY(order.local.has_old_format(ctx));
   auto known = COPPICE_TRY(fetch_known_definitions(ctx, all));
   keep_known_inputs(ctx, known, all);
   // Compares the definitions in the form in which the leader stores them.
-  if (format >= safe_defaults_format)
+  if (!has_old_format)
     record_defaults(all);
   if (!warn_of(ctx, find_other_sources(all, known), order.is_strict))
     return exit_code::refused;
@@ -312,8 +310,8 @@ exit_code apply_all(context& ctx, apply_input order) {
   take_changes(*all.mutable_put_calendars(), known.calendars,
                *change.mutable_put_calendars(), order.takes_over, summary);
   auto is_unchanged = change.ByteSizeLong() == 0;
-  COPPICE_TRY(add_leftovers(ctx, order, format, *request.mutable_change_flows(),
-                            summary));
+  COPPICE_TRY(add_leftovers(ctx, order, has_old_format,
+                            *request.mutable_change_flows(), summary));
   proto::Reply reply;
   if (change.ByteSizeLong() > 0 && !order.is_diff) {
     auto removes = !request.change_flows().pruned_files().empty();
