@@ -10,7 +10,7 @@ const [address, scene, pictures] = process.argv.slice(2);
 const { work: { ann, bo, cy }, tokens } = JSON.parse(scene);
 const browser = await startBrowser();
 
-// For each person: a page, a text that shows that it has loaded, and its buttons for changes.
+// For each person: a page, a text that shows that all its parts have loaded, and its buttons for changes.
 const visits = {
   ann: [
     ['', /Needs attention[^]*one\/nightly-ann failed[^]*Latest failures[^]*Ended in 24 hours/, []],
@@ -20,8 +20,8 @@ const visits = {
     [`tasks/${bo.task}`, /Owner: bo/, []],
     [`tasks/${cy.task}`, /not in your products/, []],
     ['flows', /one\/nightly-bo\s+bo/, []],
-    [`flows/${ann.flow}`, /owner ann[^]*Schedule/, ['Start', 'Rerun from here', 'Pause', 'Fire']],
-    [`flows/${bo.flow}`, /owner bo[^]*Schedule/, ['Start', 'Fire']],
+    [`flows/${ann.flow}`, /owner ann[^]*Jobs by runs[^]*Schedule/, ['Start', 'Rerun from here', 'Pause', 'Fire']],
+    [`flows/${bo.flow}`, /owner bo[^]*Jobs by runs[^]*Schedule/, ['Start', 'Fire']],
     [`flows/${ann.run}`, /Timeline/, ['Change', 'Try again', 'Use latest flow', 'Rerun from here']],
     [`flows/${bo.run}`, /Timeline/, []],
     [`flows/${cy.run}`, /not in your products/, []],
