@@ -140,7 +140,7 @@ def check_policy():
 def check_tarball():
     """The tarball installs as docs/operating/install.md says, and reloads."""
     sh("dpkg --purge coppice; rm -r /var/lib/coppice; userdel coppice; userdel coppice-task; sh -e /tarball.sh")
-    assert "/opt/coppice/lib/libcaf" in sh(f"cat /proc/{unit_info('MainPID')}/maps") and state() == (
+    assert "/opt/coppice/lib/coppice/libcaf" in sh(f"cat /proc/{unit_info('MainPID')}/maps") and state() == (
         "enabled", "active")
     assert output_of("sh", "-c", "coppice progress 5 && id -un") == "coppice"
     sh("systemctl reload coppice")
