@@ -46,20 +46,35 @@ std::optional<bool> git_listing::decide(const fs::path& path) {
                                    : std::optional{found->second};
 }
 
+bool git_listing::is_ignored_without_git(const fs::path& path, bool is_folder) {
+  if (patterns_.empty())
+    return false;
+  auto real = real_folders_[path.parent_path()] / path.filename();
+  for (auto top = real; top.has_relative_path();) {
+    top = top.parent_path();
+    if (auto found = patterns_.find(top); found != patterns_.end())
+      if (auto decision = found->second.decide(
+            {real, real.lexically_relative(top)}, is_folder))
+        return *decision;
+  }
+  return false;
+}
+
 void git_listing::include(const fs::path& folder) {
   for (auto x = folder; !listed_folders_.contains(x); x = x.parent_path()) {
     if (std::error_code ignored; fs::exists(x / ".git", ignored))
-      return list(folder);
+      return list(folder, x);
     if (!x.has_relative_path())
       return;
   }
 }
 
-void git_listing::list(const fs::path& folder) {
+void git_listing::list(const fs::path& folder, const fs::path& top) {
   listed_folders_.insert(folder);
   auto tracked = ask_git(folder, {"ls-files", "-z"});
   if (!tracked) {
     failed_folder_ = folder;
+    patterns_.try_emplace(top, ".gitignore", top);
     return;
   }
   // A folder that is ignored itself can only have been named as an input.

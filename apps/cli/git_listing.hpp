@@ -3,6 +3,8 @@
 
 #pragma once
 
+#include "apps/cli/ignore_files.hpp"
+
 #include <filesystem>
 #include <map>
 #include <optional>
@@ -20,6 +22,11 @@ public:
   /// an ignored folder.
   std::optional<bool> decide(const std::filesystem::path& path);
 
+  /// If git could not run in the repository of *path*, applies the .gitignore
+  /// files from the top of that repository down. Call `decide` first.
+  bool is_ignored_without_git(const std::filesystem::path& path,
+                              bool is_folder);
+
   /// Returns a folder of a repository in which git could not run; empty if
   /// there is none.
   const std::string& failed_folder() const {
@@ -30,7 +37,8 @@ private:
   /// Lists *folder* if it is in a repository, unless a listing includes it.
   void include(const std::filesystem::path& folder);
 
-  void list(const std::filesystem::path& folder);
+  void list(const std::filesystem::path& folder,
+            const std::filesystem::path& top);
 
   void add_ignored(const std::filesystem::path& folder);
 
@@ -39,6 +47,8 @@ private:
   std::set<std::filesystem::path> listed_folders_;
   std::map<std::filesystem::path, bool> decisions_;
   std::string failed_folder_;
+  /// By the top folder of each repository in which git could not run.
+  std::map<std::filesystem::path, ignore_files> patterns_;
 };
 
 } // namespace coppice

@@ -36,8 +36,11 @@ std::filesystem::path plain_path_of(const file_source& x) {
 bool gitignored_files::contains(const file_source& x, bool is_folder) {
   // The patterns also apply outside of repositories, and in encodings that git
   // does not read.
-  return listing_.decide(x.from).value_or(patterns_.decide(x, is_folder)
-                                          == true);
+  auto by_patterns = patterns_.decide(x, is_folder);
+  if (auto by_git = listing_.decide(x.from))
+    return *by_git;
+  return by_patterns ? *by_patterns
+                     : listing_.is_ignored_without_git(x.from, is_folder);
 }
 
 bool gitignored_files::contains_all_sources() {

@@ -122,8 +122,7 @@ result<file_scan> scan_input(const std::string& path,
   if (of.gitignore() && !git.failed_folder().empty())
     scan_warnings.push_back(
       "git cannot run in " + in_quotes(git.failed_folder())
-      + " (try 'git status' there), so only the .gitignore files from the "
-        "current folder down apply");
+      + " (try 'git status' there), so only .gitignore files apply");
   if (has_ignored && std::ranges::all_of(out.value().files, [](auto& x) {
         return x.entry.kind() == proto::FileEntry::FOLDER;
       }))

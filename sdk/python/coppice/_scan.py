@@ -102,6 +102,8 @@ class InputFilter:
         by_patterns, by_git = None, self.listing.decide(source)
         with contextlib.suppress(*(() if self.obeys_git else (OSError, ValueError))):
             by_patterns = self.git.decide(source, name, is_folder)
+            if by_patterns is None:
+                by_patterns = self.listing.is_ignored_without_git(source, is_folder)
         return bool(by_patterns if by_git is None else by_git)
 
     def ignores(self, source: Path, name: PurePosixPath, is_folder: bool) -> bool:
@@ -137,8 +139,8 @@ class InputFilter:
                              f"{more}; leave them out with gitignore=True, send them with gitignore=False, or list "
                              "what to leave out in a .coppiceignore")
         if self.obeys_git and self.listing.failed_folder:
-            warnings.warn(f"git cannot run in '{self.listing.failed_folder}' (try 'git status' there), so only the "
-                          ".gitignore files from the current folder down apply")
+            warnings.warn(f"git cannot run in '{self.listing.failed_folder}' (try 'git status' there), so only "
+                          ".gitignore files apply")
         for x in self.excludes:
             if x.startswith(("!", "~/", os.getcwd() + "/")) or ".." in x.split("/"):
                 warnings.warn(f"the exclude {x!r} is no path in the task's folder; exceptions need a .coppiceignore")

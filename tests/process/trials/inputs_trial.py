@@ -123,6 +123,11 @@ def refusals(x):
     output(x, top, "sh", "-ec", 'echo "gitignore = false" >>f.toml; "$0" apply f.toml; rm -r f.toml .env data b.csv',
            x.binary)
     check(".", None, tracked + " own/c.csv")
+    # Git also refuses to run in a repository of another account.
+    (top / "src/.env").touch()
+    for client in [x.binary, "run", "-f", "--input=.", "--"], [sys.executable, "-Bc", PYTHON]:
+        done = output(x, top / "src", "env", "PATH=/none", *client, "true", check=False)
+        assert done.returncode != 0 and "'.env';" in done.stderr, done
 
 
 def foreign_patterns(x):
