@@ -7,6 +7,7 @@
 #include "apps/cli/job_names.hpp"
 #include "apps/cli/task_pages.hpp"
 #include "apps/commands/flow/step_board.hpp"
+#include "apps/commands/task/file_choice.hpp"
 #include "apps/commands/task/get.hpp"
 #include "apps/commands/task/wait_reasons.hpp"
 #include "apps/commands/task/watch_board.hpp"
@@ -24,6 +25,7 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <ranges>
 #include <set>
 #include <utility>
 
@@ -132,8 +134,12 @@ struct run_totals {
       counts.add(job);
       if (job.pieces().failed() > 0)
         partly_failed.push_back(job);
-      if (own && job.state() != proto::SKIPPED
-          && !found->second->task().exec().files().outputs().empty())
+      auto& task = found->second->task();
+      if (!own || job.state() == proto::SKIPPED || !task.has_exec())
+        continue;
+      if (task.exec().files().outputs().empty())
+        without_outputs.push_back(job.id());
+      else
         results.emplace(*own, job.id());
     }
     return ok();
@@ -146,6 +152,8 @@ struct run_totals {
   std::vector<proto::Task> partly_failed{};
   /// The ids of the jobs whose outputs are fetched, by their folders.
   std::map<std::string, std::string> results{};
+  /// The ids of the last jobs that declare no outputs.
+  std::vector<std::string> without_outputs{};
 };
 
 result<manifest> list_results(const file_access& how, const run_totals& x) {
@@ -248,9 +256,13 @@ exit_code follow_flow(context& ctx, const std::string& id,
                             : exit_code::work_failed;
   if (!has_succeeded && !totals.results.empty())
     ctx.complain("no results were fetched");
-  if (has_succeeded)
+  if (has_succeeded) {
     for (auto& job : totals.partly_failed)
       COPPICE_TRY(report_failed_pieces(ctx, job));
+    constexpr size_t max_named_jobs = 10;
+    for (auto& job : totals.without_outputs | std::views::take(max_named_jobs))
+      name_undeclared_files(ctx, job);
+  }
   if (!run.warning().empty())
     ctx.complain("warning: " + run.warning());
   ctx.err << state_name(run.state()) << ": " << totals.counts.text() << '\n';

@@ -142,6 +142,13 @@ def check_latest(node: Node) -> None:
         ask(node, "retry", "--latest", run, code=code)
 
 
+def check_undeclared(node: Node) -> None:
+    """The files of a last job without outputs are named."""
+    write("bare.toml", 'flow = "lab/bare"', "[jobs.a]", 'command = "touch all.csv"', "[jobs.b]", 'command = "true"')
+    printed = ask(node, "flow", "start", "bare.toml", "--follow").stderr
+    assert printed.count("has written") == printed.count("'all.csv'; to fetch") == 1, printed
+
+
 def check_restart(node: Node) -> None:
     """The command follows its run through a restart of the manager."""
     write("gated.toml", GATED)
@@ -171,7 +178,8 @@ def main() -> None:
             write(name, name)
         node.start()
         try:
-            for check in check_batches, check_stored_inputs, check_forecasts, check_latest, check_restart:
+            for check in (check_batches, check_stored_inputs, check_forecasts, check_latest, check_undeclared,
+                          check_restart):
                 print(check.__doc__, flush=True)
                 check(node)
         finally:
