@@ -37,8 +37,8 @@ std::string advice_for_strangers(const node_config& x, uint16_t port) {
                    ? ""
                    : " --connect " + to_string(address);
   auto folder = with_backslashes(x.tls_folder().string(), "\"$`\\");
-  return "to let you in, an admin runs as one of them: coppice tls create "
-         "--node "
+  return "to let you run any command here, an admin runs as one of them: "
+         "coppice tls create --node "
          + x.node.id + " --dir \"" + folder + "\" && coppice regenerate "
          + x.node.id + " --wait" + connect + " && coppice invite" + connect
          + " operator ";

@@ -143,11 +143,13 @@ admit_with(page_rule pages, const http::request& x, const token_book* known,
   if (wants_token)
     return check_token(x, *known, now_ms, least, admits_members);
   if (x.from_stranger)
-    return challenge(401, "unauthorized",
-                     "without a token, this gateway serves only root and the "
-                     "node's user, and no proxy; an admin creates a token with "
-                     "'coppice token create NAME --role operator'",
-                     {});
+    return challenge(
+      401, "unauthorized",
+      "without a token, this gateway serves only root and the "
+      "node's user, and no proxy; an admin creates a token with "
+      "'coppice token create NAME --role operator', which allows any "
+      "command; from then on, everybody needs a token",
+      {});
   if (x.from_loopback)
     if (auto refused = pages(x))
       return refused;

@@ -104,7 +104,7 @@ def problem_of(answer: http.client.HTTPResponse, has_reached_gateway: bool) -> E
         if has_reached_gateway and answer.status not in TOO_LARGE_STATUSES:
             return Unavailable(detail)
     if answer.status == 401:
-        detail += "; Client takes it from token= or COPPICE_TOKEN, or from 'coppice login'"
+        detail += "; Client takes it from token= or COPPICE_TOKEN, or after 'coppice join' from 'coppice login'"
     return Unavailable(detail) if answer.status in TRANSIENT_STATUSES else Refused(detail, code)
 
 
