@@ -45,7 +45,7 @@ std::string wait_reasons::news(context& ctx) {
   auto x = explain_first_part(ctx, id_);
   auto out = x.task().id() + " waits:";
   for (auto i = 0; i < std::min(x.lines_size(), 3); ++i)
-    out += ' ' + printable(x.lines(i));
+    out += (i == 0 ? " " : "; ") + printable(x.lines(i));
   auto waits = x.stuck() || !x.task().node_wait().empty()
                || (x.task().state() == proto::WAITING && x.task().tries() == 0);
   return waits && !x.lines().empty() && std::exchange(last_line_, out) != out
