@@ -9,6 +9,7 @@
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/flow/job_options.hpp"
 #include "runtime/flow/nested_flows.hpp"
+#include "runtime/flow/reuse_key.hpp"
 #include "runtime/flow/run_dates.hpp"
 #include "runtime/json/json_syntax.hpp"
 #include "runtime/spec/item_list.hpp"
@@ -152,6 +153,7 @@ result<std::vector<run_graph::rule>> job_maker::rules() const {
     auto may_fail
       = job.may_fail() || (!is_split(job) && count_may_fail(single) > 0);
     out.push_back({std::move(x.after), job.run_if(), may_fail, x.leading});
+    out.back().minds_attempts = has_attempts_in_key(job);
     for (auto& name : job.each())
       if (auto found = places_.find(name); found != places_.end())
         out.back().each.push_back(found->second);

@@ -23,11 +23,10 @@ void add_counted(const auto& texts, list_digest& out) {
     out.add(x);
 }
 
-/// Returns the jobs whose files or results reach the command of *x*, and those
-/// in its `each`.
+/// Returns the jobs whose files or results reach the command of *x*.
 std::set<std::string, std::less<>> jobs_taken_by(const proto::FlowJob& x) {
   constexpr std::string_view result_suffix = ".result";
-  std::set<std::string, std::less<>> out{x.each().begin(), x.each().end()};
+  std::set<std::string, std::less<>> out;
   for (auto& input : x.task().exec().files().inputs())
     out.insert(input.job());
   visit_job_texts(x, [&](auto& key, auto& text, bool) {
@@ -75,6 +74,7 @@ std::string list_digest::finish() {
 std::vector<uint32_t> awaited_jobs(const proto::Flow& flow, uint32_t place) {
   auto& job = flow.jobs(static_cast<int>(place));
   auto taken = jobs_taken_by(job);
+  taken.insert_range(job.each());
   std::set<std::string_view> left;
   for (auto& name : job.after())
     if (!taken.contains(name))
@@ -92,6 +92,15 @@ std::vector<uint32_t> awaited_jobs(const proto::Flow& flow, uint32_t place) {
     return flow.jobs(static_cast<int>(i)).name();
   });
   return out;
+}
+
+bool has_attempts_in_key(const proto::FlowJob& x) {
+  if (!x.task().reuse())
+    return false;
+  auto is_taken
+    = [taken = jobs_taken_by(x)](auto& name) { return taken.contains(name); };
+  return !std::ranges::all_of(x.after(), is_taken)
+         || !std::ranges::all_of(x.each(), is_taken);
 }
 
 std::string digest_files(const manifest& xs) {

@@ -93,6 +93,7 @@ void run_graph::tally(uint32_t job, int sign) {
   auto now = x.now == standing::live ? standing::undecided : x.now;
   leaders_.standings[static_cast<size_t>(now)] += sign;
   leaders_.outdated += x.up_to_date ? 0 : sign;
+  leaders_.last_turn = std::max(leaders_.last_turn, x.record.round);
   auto& in_round = leaders_.rounds[x.record.last_run()];
   in_round += sign;
   if (in_round == 0)
@@ -142,6 +143,7 @@ run_graph::summary run_graph::leaders_of(const node& x) const {
     out.any[i] = leaders_.standings[i] > 0;
   out.up_to_date = leaders_.outdated == 0;
   out.last_round = leaders_.rounds.rbegin()->first;
+  out.last_turn = leaders_.last_turn;
   return out;
 }
 
@@ -173,7 +175,9 @@ bool run_graph::is_up_to_date(const node& x) const {
   if (!coppice::has_ended(own.state) || own.round < run_.anew
       || own.wish != proto::NO_WISH || face_value(x) == standing::bad)
     return false;
-  if (auto all = leaders_of(x); !all.up_to_date || all.last_round > own.round)
+  auto all = leaders_of(x);
+  if (!all.up_to_date
+      || (x.what.minds_attempts ? all.last_turn : all.last_round) > own.round)
     return false;
   // A row may have changed in a cell that only this job reads.
   if (std::ranges::any_of(x.what.each, [&](uint32_t i) {
@@ -181,7 +185,9 @@ bool run_graph::is_up_to_date(const node& x) const {
       }))
     return false;
   return std::all_of(x.what.after.begin(), x.what.after.end(), [&](uint32_t i) {
-    return nodes_[i].up_to_date && nodes_[i].record.last_run() <= own.round;
+    auto& job = nodes_[i].record;
+    return nodes_[i].up_to_date
+           && (x.what.minds_attempts ? job.round : job.last_run()) <= own.round;
   });
 }
 

@@ -83,6 +83,8 @@ public:
     uint32_t leading = 0;
     /// The jobs in *after* whose pieces it follows, in the order of `each`.
     std::vector<uint32_t> each{};
+    /// A job before it counts as rerun even if it ends with the same outputs.
+    bool minds_attempts = false;
   };
 
   explicit run_graph(std::vector<rule> rules);
@@ -159,6 +161,8 @@ private:
     int outdated = 0;
     /// Number of jobs by round, without zeros.
     std::map<uint32_t, int> rounds;
+    /// The last round that has decided on any of them.
+    uint32_t last_turn = 0;
   };
 
   /// All that the rules need to know about the leading jobs.
@@ -167,6 +171,7 @@ private:
     std::array<bool, 5> any{};
     bool up_to_date = true;
     uint32_t last_round = 0;
+    uint32_t last_turn = 0;
 
     bool operator==(const summary&) const = default;
   };

@@ -73,7 +73,7 @@ CAF_TEST(users can force a run or a job or a piece) {
   retry_from({"m"});
   CAF_CHECK_EQUAL(work_all(), "m");
   retry_from({"a/y"});
-  CAF_CHECK_EQUAL(work_all(), "a/y b/y"); // b ends with the same outputs.
+  CAF_CHECK_EQUAL(work_all(), "a/y b/y m"); // m takes no files from b.
   retry_from({"b"});
   CAF_CHECK_EQUAL(work_all({"b/x"}), "b/x");
   retry_from();
@@ -94,6 +94,18 @@ CAF_TEST(a job that is only waited for is part of the key) {
     current = start(x, {inner});
     CAF_CHECK_EQUAL(work_all(), "fetch query n/j");
   }
+}
+
+CAF_TEST(a retry repeats a job if one that it only waits for has run again) {
+  auto x = flow();
+  command(x, "fetch");
+  reusing(command(x, "load", {"fetch"}));
+  reusing(command(x, "query", {"load"}));
+  reusing(command(x, "report", {"*"}));
+  current = start(x);
+  work_all();
+  retry_from({"fetch"});
+  CAF_CHECK_EQUAL(work_all(), "fetch load query report");
 }
 
 CAF_TEST(a job that ends with the same outputs does not count as rerun) {
