@@ -285,8 +285,11 @@ void attempt_runner::adopt(worker_step& step,
     x.adoptable = true;
     x.may_regenerate = command.note.may_regenerate();
     x.fills_gap = command.note.fills_gap();
-    if (command.note.has_rank())
+    if (command.note.has_rank()) {
       x.rank = rank_state_of(command.note.rank());
+      // The leader must not wait for a round that this node has forgotten.
+      table_.report_rank(key, x.rank->report);
+    }
     x.checkpoints.set_resumed_bytes(command.note.resumed_bytes());
     if (command.stop != proto::REASON_UNSPECIFIED)
       x.stop = attempt_stop{command.stop};

@@ -119,6 +119,20 @@ CAF_TEST(an adopted command still knows that its outputs may be reused) {
   CAF_CHECK(note.value_or(proto::AttemptNote{}).spec().reuse());
 }
 
+CAF_TEST(an adopted rank reports that it is in no round) {
+  auto note
+    = last<worker_actions::start_run>()->note.value_or(proto::AttemptNote{});
+  note.mutable_rank()->set_number(1);
+  aut = attempt_runner{options()};
+  aut.adopt(step, {{1, note}}, {});
+  aut.on_run_event(step, {key, run_started{step.wall_ms}});
+  proto::Report report;
+  aut.fill(report);
+  CAF_REQUIRE(report.attempts_size() == 1);
+  CAF_CHECK(report.attempts(0).has_rank());
+  CAF_CHECK(!report.attempts(0).rank().has_round());
+}
+
 CAF_TEST(an adopted rank of an MPI job is told to finish) {
   proto::TaskSpec spec;
   spec.set_kind("exec");
