@@ -141,8 +141,9 @@ void attempt_runner::handle(worker_step& step, worker_attempt& x,
   x.has_uploads = event.has_uploads;
   run_exited exited;
   handle(step, x, exited);
-  // Cancel a pending move: running the task again would waste its success.
-  if (is_move(x.stop_reason()))
+  // Running the task again would waste its success. A command also seems to
+  // stall while EXEC_HOST waits for a disk.
+  if (is_move(x.stop_reason()) || x.stop_reason() == proto::STALLED)
     x.stop.reset();
   withdraw(step, x, proto::PREEMPTED);
   if (upload_deadline_)

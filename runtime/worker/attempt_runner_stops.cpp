@@ -69,6 +69,7 @@ void attempt_runner::stop(worker_step& step, worker_attempt& x,
                           proto::Reason why) {
   auto is_flushing = x.phase() == attempt_phase::flushing;
   if ((is_flushing && is_move(why))
+      || (why == proto::STALLED && x.phase() == attempt_phase::storing)
       || (why == proto::ATTEMPT_TIMEOUT && x.timer.is_finished()))
     return; // It has ended by itself.
   auto& order = x.stop ? *x.stop : x.stop.emplace();

@@ -108,7 +108,8 @@ void command_steps::on_stop(command_step& step, std::chrono::milliseconds grace,
                             proto::Reason why) {
   // The order was sent before the EXECUTOR received `run_succeeded`, which
   // revokes it.
-  if (is_success() && is_move(why) && grace.count() > 0)
+  if (is_success()
+      && (why == proto::STALLED || (is_move(why) && grace.count() > 0)))
     return;
   // Likewise for `run_exited`.
   if (why == proto::ATTEMPT_TIMEOUT && has_end() && !is_stopped())
@@ -269,7 +270,8 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   if (is_warned_) {
     stop_ = is_stopped() ? stop_ : proto::ATTEMPT_TIMEOUT;
   } else if (end_.outcome() == proto::SUCCEEDED && exit.how.is_unstopped()
-             && !is_killed_ && (!is_stopped() || is_move(stop_))) {
+             && !is_killed_
+             && (!is_stopped() || is_move(stop_) || stop_ == proto::STALLED)) {
     stop_ = proto::REASON_UNSPECIFIED;
     step.emit(run_succeeded{has_uploads()});
   } else if (!is_stopped()) {

@@ -89,6 +89,17 @@ CAF_TEST(an exit that the stop has not reached counts) {
   CAF_CHECK(aut.table().end_of(key)->outcome() == proto::SUCCEEDED);
 }
 
+CAF_TEST(a success revokes a stop for a stall) {
+  proto::StopAttempts order;
+  order.set_reason(proto::STALLED);
+  assign_ref(*order.add_refs(), key);
+  aut.on_stop_orders(step, order);
+  aut.on_run_event(step, {key, run_succeeded{}});
+  aut.on_stop_orders(step, order);
+  aut.on_run_event(step, {key, run_ended{succeeded("")}});
+  CAF_CHECK(aut.table().end_of(key)->outcome() == proto::SUCCEEDED);
+}
+
 CAF_TEST(the upload of a last checkpoint outlasts the stop at the limit) {
   CAF_CHECK(stops_after(10s));
   aut.on_run_event(step, {key, run_transfers{"storing its checkpoint", true}});

@@ -131,6 +131,21 @@ CAF_TEST(a rank that succeeds stores its folder before its outputs) {
   CAF_CHECK(x.reported().step() == CopyRound::STORED && !x.is_paused());
 }
 
+CAF_TEST(a stop for a stall that crosses an exit keeps the success) {
+  for (auto has_exited : {true, false}) {
+    running_rank x{0, true};
+    proto::CommandExited how;
+    how.set_code(0);
+    how.set_is_unstopped(true);
+    if (has_exited)
+      x.steps->on_exit(x.step, how, false);
+    x.steps->on_stop(x.step, 1s, proto::STALLED);
+    if (!has_exited)
+      x.steps->on_exit(x.step, how, false);
+    CAF_CHECK(x.steps->is_success());
+  }
+}
+
 CAF_TEST(the folder of a failed rank is unsaved until its part is stored) {
   running_rank x{1, true};
   x.exit_with(3);
