@@ -115,6 +115,9 @@ void check_drop(const user_record& user, const proto::Task& task,
                 const execution& x) {
   if (attempt_of(task, x).deciding_rank() != x.rank)
     return;
+  // Nobody adopts a command with `endsWithNode`, so it ends with its executor.
+  if (task.spec().exec().ends_with_node() && x.has_lost_executor)
+    return;
   // A late assignment may be revoked while its command is being launched.
   auto has_worked = x.ended_at - x.started_at > 2 * timer_slack;
   require(!x.is_dropped || (!has_worked && !x.was_adopted)
@@ -126,9 +129,6 @@ void check_drop(const user_record& user, const proto::Task& task,
   if (!x.is_dropped || !has_worked || user.has_intervened
       || next == user.executions.end() || !task.spec().pools().empty()
       || task.has_gang())
-    return;
-  // Nobody adopts a command with `endsWithNode`, so it ends with its executor.
-  if (task.spec().exec().ends_with_node() && x.has_lost_executor)
     return;
   auto has_other_cause = std::ranges::any_of(task.attempts(), [&](auto& y) {
     return y.number() >= x.attempt && y.number() <= next->attempt
