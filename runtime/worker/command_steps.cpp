@@ -8,6 +8,7 @@
 #include "runtime/invariant.hpp"
 #include "runtime/lease/attempt_end.hpp"
 #include "runtime/lease/cause.hpp"
+#include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/spec/task_files.hpp"
@@ -64,7 +65,8 @@ void command_steps::on_start(command_step& step) {
   if (auto okay = check_startable(exec); !okay)
     return on_not_started(step, failed("bad_input", okay.error().message));
   if (!exec.files().inputs().empty() || exec.has_runs_in() || resumes(exec)
-      || spec_->has_split() || has_stored_checkpoint_ || has_previous_folder_)
+      || spec_->has_split() || has_stored_checkpoint_ || has_previous_folder_
+      || !values_to_mask(exec).empty())
     return begin_job(step, command_job::fetch_inputs);
   // The item of a piece may have made an output path point outside the folder.
   if (auto okay = check_files(exec); !okay)

@@ -144,6 +144,8 @@ struct transfer_done {
   std::optional<error> failure{};
   /// For the log of the attempt.
   std::vector<std::string> notes{};
+  /// From `save_private_values`. If that fails, no inputs are fetched.
+  result<> private_values = ok();
   /// After fetching inputs: what was placed in the attempt's folder.
   first_files placed{};
   /// After fetching inputs: the disk space that the folder takes.
@@ -653,8 +655,9 @@ struct exec_host_state {
   time_point gpu_report_at;
 };
 
-/// Runs commands through the launcher. It blocks on the data folder's disk, so
-/// spawn it with `caf::detached` outside of tests.
+/// Runs commands through the launcher. It writes small files in the data
+/// folder, so spawn it with `caf::detached` outside of tests. Only its threads
+/// sync: on a busy disk that takes seconds, and signals would be late.
 /// @param self The actor itself.
 exec_host_actor::behavior_type
 exec_host(observed_pointer<exec_host_actor, exec_host_state> self,

@@ -113,9 +113,6 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
     return fail_start(x, failed("cannot_start", command.error().message));
   if (auto done = publish_snapshot_rules(x); !done)
     return fail_start(x, failed("cannot_start", done.error().message));
-  if (auto saved = save_private_values(x.start.log_file, x.start.spec->exec());
-      !saved)
-    return fail_start(x, failed("cannot_start", saved.error().message));
   for (std::string variable : device_variables)
     if (x.start.devices && x.start.spec->exec().env().count(variable) > 0)
       note_in_log(x, variable

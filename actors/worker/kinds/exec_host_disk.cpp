@@ -11,6 +11,7 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/worker/folder_rules.hpp"
+#include "worker/folders/small_file.hpp"
 
 #include <sys/statvfs.h>
 
@@ -82,7 +83,7 @@ result<> exec_host_state::probe_disk() {
   auto file = suspect_folder / "probe";
   auto done = make_folders(suspect_folder);
   if (done)
-    done = replace_file(file, "\n");
+    done = write_small_file(file, "\n");
   if (is_disk_full(usage_of_disk(suspect_folder)))
     done = error{ec::storage_failure, describe_full_disk(suspect_folder)};
   std::error_code ignored;

@@ -263,8 +263,13 @@ exec_host_state::transfer_work exec_host_state::work_of(exec_attempt& x,
         [from = file_origins{spec, x.start.checkpoints, x.steps.record(),
                              x.start.previous, x.start.previous_places,
                              x.start.strays_killed, x.start.follows_change},
+         log_file = x.start.log_file,
          environment = preparation_of(x)](auto& how, auto& at, auto& out) {
-          return fetch_for_start(how, at, from, environment, out);
+          // This syncs, which would keep the actor from all other commands.
+          out.private_values = save_private_values(log_file, from.spec->exec());
+          return out.private_values
+                   ? fetch_for_start(how, at, from, environment, out)
+                   : ok();
         };
     case command_job::store_checkpoint:
       if (x.large_kind != large_checkpoint_kind::named)
@@ -411,6 +416,8 @@ void exec_host_state::on_transfer_done(exec_attempt& x, transfer_done& done) {
 }
 
 void exec_host_state::on_inputs_done(exec_attempt& x, transfer_done& done) {
+  if (auto& saved = done.private_values; !saved)
+    return fail_start(x, failed("cannot_start", saved.error().message));
   if (done.failure)
     return x.steps.on_not_started(
       step,
