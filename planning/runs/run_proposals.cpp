@@ -17,6 +17,7 @@
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/cause_query.hpp"
 #include "storage/rows/change_rows.hpp"
+#include "storage/rows/spec_reader.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -72,6 +73,8 @@ job_turn run_proposals::make_turn(const run_graph& graph, const job_decision& x,
   add_notes(*this, graph, x, out);
   if (!out.awaits_outputs)
     complete_turn(view, out);
+  else if (!out.turn.anew() && !maker.job(x.job).task().reuse())
+    out.earlier_spec = spec_reader{}.read(view, parts_of(id, run).at(x.job));
   return out;
 }
 

@@ -11,6 +11,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -29,6 +30,8 @@ struct job_turn {
   std::string owner{};
   /// Number of jobs for which it reserves ids if it gets new pieces.
   size_t later_steps = 0;
+  /// The job's spec from an earlier round, if its inputs must be compared.
+  std::optional<proto::TaskSpec> earlier_spec{};
 };
 
 /// Turns *x* into a failure of the job, for a reason that no retry can fix.

@@ -3,6 +3,7 @@
 
 #include "planning/runs/turn_files.hpp"
 
+#include "files/equal_inputs.hpp"
 #include "files/task_outputs.hpp"
 #include "files/work_keys.hpp"
 
@@ -16,6 +17,8 @@ result<> gather_spec_and_key(const file_access& how, job_turn& x) {
   proto::TaskSpec spec;
   spec.ParseFromString(x.spec);
   COPPICE_TRY(gather_inputs(how, spec));
+  if (x.earlier_spec)
+    keep_equal_inputs(how, *x.earlier_spec, spec);
   x.spec = spec.SerializeAsString();
   if (!spec.reuse() || spec.has_split())
     return ok();
