@@ -6,6 +6,7 @@
 #include "planning/runs/job_digests.hpp"
 #include "planning/runs/run_retries.hpp"
 #include "planning/runs/work_choice.hpp"
+#include "runtime/flow/reuse_key.hpp"
 #include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/task/attempt_ref.hpp"
@@ -22,13 +23,6 @@ namespace {
 
 /// Maximum number of later jobs for whose pieces one job reserves ids.
 constexpr size_t max_reserved_jobs = 64;
-
-bool has_reuse_in_nested_flows(const proto::FlowRun& run) {
-  return std::ranges::any_of(run.flows(), [](auto& flow) {
-    return std::ranges::any_of(flow.jobs(),
-                               [](auto& x) { return x.task().reuse(); });
-  });
-}
 
 /// Returns whether a user has asked for the job to run in any case. That holds
 /// until the job succeeds, or the run gets another definition.
@@ -110,9 +104,7 @@ void choose_pieces(const table_view& view, const task_id& id,
 void add_notes(const run_proposals& of, const run_graph& graph,
                const job_decision& decided, job_turn& x) {
   auto& job = of.maker.job(decided.job);
-  auto has_reuse = job.flow().empty()
-                     ? job.task().reuse()
-                     : has_reuse_in_nested_flows(of.maker.run());
+  auto has_reuse = uses_reuse(of.maker.run(), job);
   if (!has_reuse && job.each().empty() && !graph.is_followed(decided.job)
       && job.task().split().piece_name().empty())
     return;

@@ -153,7 +153,7 @@ result<std::vector<run_graph::rule>> job_maker::rules() const {
     auto may_fail
       = job.may_fail() || (!is_split(job) && count_may_fail(single) > 0);
     out.push_back({std::move(x.after), job.run_if(), may_fail, x.leading});
-    out.back().minds_attempts = has_attempts_in_key(job);
+    out.back().has_attempts_in_key = has_attempts_in_key(run_, job);
     for (auto& name : job.each())
       if (auto found = places_.find(name); found != places_.end())
         out.back().each.push_back(found->second);

@@ -94,8 +94,17 @@ std::vector<uint32_t> awaited_jobs(const proto::Flow& flow, uint32_t place) {
   return out;
 }
 
-bool has_attempts_in_key(const proto::FlowJob& x) {
-  if (!x.task().reuse())
+bool uses_reuse(const proto::FlowRun& run, const proto::FlowJob& x) {
+  if (x.flow().empty())
+    return x.task().reuse();
+  return std::ranges::any_of(run.flows(), [](auto& flow) {
+    return std::ranges::any_of(flow.jobs(),
+                               [](auto& job) { return job.task().reuse(); });
+  });
+}
+
+bool has_attempts_in_key(const proto::FlowRun& run, const proto::FlowJob& x) {
+  if (!uses_reuse(run, x))
     return false;
   auto is_taken
     = [taken = jobs_taken_by(x)](auto& name) { return taken.contains(name); };

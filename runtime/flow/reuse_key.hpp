@@ -44,9 +44,12 @@ struct work_context {
 /// @pre The jobs are in the order of a run.
 std::vector<uint32_t> awaited_jobs(const proto::Flow& flow, uint32_t place);
 
-/// Returns whether *x* has `reuse`, and waits for a job or its pieces without
+/// Returns whether *x* has `reuse`, or is a nested flow whose jobs may have it.
+bool uses_reuse(const proto::FlowRun& run, const proto::FlowJob& x);
+
+/// Returns whether *x* uses `reuse`, and waits for a job or its pieces without
 /// taking their files or result.
-bool has_attempts_in_key(const proto::FlowJob& x);
+bool has_attempts_in_key(const proto::FlowRun& run, const proto::FlowJob& x);
 
 /// Returns the digest of the paths and contents of *xs*, without their times.
 std::string digest_files(const manifest& xs);

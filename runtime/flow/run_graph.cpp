@@ -177,7 +177,8 @@ bool run_graph::is_up_to_date(const node& x) const {
     return false;
   auto all = leaders_of(x);
   if (!all.up_to_date
-      || (x.what.minds_attempts ? all.last_turn : all.last_round) > own.round)
+      || (x.what.has_attempts_in_key ? all.last_turn : all.last_round)
+           > own.round)
     return false;
   // A row may have changed in a cell that only this job reads.
   if (std::ranges::any_of(x.what.each, [&](uint32_t i) {
@@ -187,7 +188,8 @@ bool run_graph::is_up_to_date(const node& x) const {
   return std::all_of(x.what.after.begin(), x.what.after.end(), [&](uint32_t i) {
     auto& job = nodes_[i].record;
     return nodes_[i].up_to_date
-           && (x.what.minds_attempts ? job.round : job.last_run()) <= own.round;
+           && (x.what.has_attempts_in_key ? job.round : job.last_run())
+                <= own.round;
   });
 }
 

@@ -84,7 +84,7 @@ public:
     /// The jobs in *after* whose pieces it follows, in the order of `each`.
     std::vector<uint32_t> each{};
     /// A job before it counts as rerun even if it ends with the same outputs.
-    bool minds_attempts = false;
+    bool has_attempts_in_key = false;
   };
 
   explicit run_graph(std::vector<rule> rules);

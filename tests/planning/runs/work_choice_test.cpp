@@ -108,6 +108,22 @@ CAF_TEST(a retry repeats a job if one that it only waits for has run again) {
   CAF_CHECK_EQUAL(work_all(), "fetch load query report");
 }
 
+CAF_TEST(that also holds for the jobs of a nested flow) {
+  auto x = flow();
+  command(x, "fetch");
+  reusing(command(x, "load", {"fetch"}));
+  auto inner = flow();
+  inner.set_name("p/inner");
+  reusing(command(inner, "j"));
+  auto& nested = add(x, "n", {"load"});
+  nested.clear_task();
+  nested.set_flow("p/inner");
+  current = start(x, {inner});
+  work_all();
+  retry_from({"fetch"});
+  CAF_CHECK_EQUAL(work_all(), "fetch load n/j");
+}
+
 CAF_TEST(a job that ends with the same outputs does not count as rerun) {
   auto x = flow();
   reusing(command(x, "a"));
