@@ -84,6 +84,18 @@ bool stops_others(context ctx, const task_id& id, const proto::GangRow& gang,
   return rank == 0 || x.reason() != proto::CONTINUED;
 }
 
+/// Returns whether *x* is only a consequence of the success of rank 0: a rank
+/// may notice that its peers were stopped before its own stop arrives.
+bool follows_success(context ctx, const task_id& id, const proto::GangRow& gang,
+                     const rank_end& x) {
+  // Without a deciding end, that time is when rank 0 succeeded.
+  return !gang.has_deciding_end() && gang.deciding_exit_ms() != 0
+         && (weight_of_end(x) == 1
+             || (weight_of_end(x) == 3
+                 && ctx.now_ms - x.exit_age_ms() >= gang.deciding_exit_ms()))
+         && ends_with_first_rank(ctx, id);
+}
+
 void count_rank_end(context ctx, const task_id& id, proto::GangRow& gang,
                     uint32_t rank, const rank_end& item) {
   gang.set_leased(gang.leased() - 1);
@@ -91,7 +103,12 @@ void count_rank_end(context ctx, const task_id& id, proto::GangRow& gang,
     *gang.mutable_own_end() = item;
   if (stops_others(ctx, id, gang, rank, item))
     gang.set_is_stopping(true);
-  if (item.outcome() == proto::SUCCEEDED)
+  if (item.outcome() == proto::SUCCEEDED && rank == 0
+      && !gang.has_deciding_end()
+      && get_format(ctx.view) >= safe_defaults_format)
+    gang.set_deciding_exit_ms(ctx.now_ms);
+  if (item.outcome() == proto::SUCCEEDED
+      || follows_success(ctx, id, gang, item))
     return;
   if (get_format(ctx.view) >= safe_defaults_format && item.has_unsaved_work()) {
     gang.set_has_unsaved_work(true);

@@ -248,6 +248,20 @@ CAF_TEST(the success of rank 0 can end a gang) {
   CAF_CHECK(state(id) == proto::SUCCEEDED);
 }
 
+CAF_TEST(only a failure from before that success counts) {
+  for (auto exit_age_ms : {50, 150}) {
+    begin(R"({"exec": {"ends_with_first_rank": true}})");
+    launch();
+    end_rank(0, proto::SUCCEEDED);
+    stop_rank(2);
+    aut.now_ms += 100;
+    proto::FinishCommand::Item end;
+    end.set_exit_age_ms(exit_age_ms);
+    end_rank(1, proto::FAILED, proto::ATTEMPT_FAILED, end);
+    CAF_CHECK_EQUAL(state(id) == proto::SUCCEEDED, exit_age_ms == 50);
+  }
+}
+
 CAF_TEST(a gang is cancelled and forgotten as a whole) {
   begin();
   CAF_CHECK(aut.cancel(rank(1)).has_error());
