@@ -227,6 +227,7 @@ launch_time drain_and_finish(launcher_command& command, const log_pump& logs,
     return now + std::chrono::milliseconds{1};
   command.end_progress();
   x.mutable_exited()->set_is_unstopped(x.stop() == proto::REASON_UNSPECIFIED);
+  x.mutable_exited()->set_is_unwarned(x.started().warned_after_ms() == 0);
   x.mutable_exited()->set_was_killed(x.phase() == command_record::KILLED);
   x.set_phase(command_record::OVER);
   return launch_time::max();

@@ -266,8 +266,9 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
     is_killed_ = false;
   }
   // Many programs save and exit when they are warned, some of them with 0.
-  is_warned_ = is_warned_ && copies_ && !exit.how.stopped()
-               && !end_.out_of_memory() && filled_disk_message_.empty()
+  is_warned_ = is_warned_ && !exit.how.is_unwarned() && copies_
+               && !exit.how.stopped() && !end_.out_of_memory()
+               && filled_disk_message_.empty()
                && end_.reason() != proto::CONTINUED;
   if (is_warned_) {
     stop_ = is_stopped() ? stop_ : proto::ATTEMPT_TIMEOUT;
@@ -275,7 +276,8 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
              && !is_killed_
              && (!is_stopped() || is_move(stop_) || stop_ == proto::STALLED)) {
     stop_ = proto::REASON_UNSPECIFIED;
-    step.emit(run_succeeded{has_uploads()});
+    step.emit(
+      run_succeeded{has_uploads() || has_readonly_inputs(exec.files())});
   } else if (!is_stopped()) {
     step.emit(run_exited{});
   }

@@ -83,7 +83,7 @@ struct run_exited {};
 /// would waste its result. After this event, only a stop without a grace period
 /// moves the attempt.
 struct run_succeeded {
-  /// Files may have to be uploaded, which needs no slot.
+  /// Files may have to be uploaded or checked, which needs no slot.
   bool has_uploads = false;
 };
 

@@ -205,6 +205,7 @@ void launcher::end(command& x, int code) {
   if (!x.code->user().pipeline)
     how.set_result(std::to_string(entry.number));
   how.set_is_unstopped(x.record.stop() == proto::REASON_UNSPECIFIED);
+  how.set_is_unwarned(x.record.started().warned_after_ms() == 0);
   how.set_was_killed(now() >= x.killed_at);
   how.set_exceeded_ram(code == 128 + SIGKILL && !how.was_killed());
   how.set_is_all_gone(true);

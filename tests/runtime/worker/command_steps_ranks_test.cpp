@@ -131,6 +131,19 @@ CAF_TEST(a rank that succeeds stores its folder before its outputs) {
   CAF_CHECK(x.reported().step() == CopyRound::STORED && !x.is_paused());
 }
 
+CAF_TEST(a warning that crosses an exit keeps the success) {
+  for (auto has_arrived : {true, false}) {
+    running_rank x{0, true};
+    proto::CommandExited how;
+    how.set_code(0);
+    how.set_is_unstopped(true);
+    how.set_is_unwarned(!has_arrived);
+    x.steps->on_warning();
+    x.steps->on_exit(x.step, how, false);
+    CAF_CHECK_EQUAL(x.steps->is_success(), !has_arrived);
+  }
+}
+
 CAF_TEST(a stop for a stall that crosses an exit keeps the success) {
   for (auto has_exited : {true, false}) {
     running_rank x{0, true};
