@@ -250,6 +250,7 @@ void dispatcher::end_round() {
     relist(*worker);
   }
   unblock();
+  line_.end_searches();
   if (std::exchange(round_.has_changed_turn, false))
     last_reserving_product_ = 0;
   overtaking_product_ = 0;
@@ -263,19 +264,26 @@ std::vector<dispatcher::pick> dispatcher::pick_all(queue_reader& queue,
   refresh_line(queue);
   reconcile_reservations(queue);
   serve_reserved(queue, limit, true);
+  search_families();
   while (to_lease_.size() < limit) {
     auto* next = line_.next();
     if (next) {
       serve(queue, *next, limit);
+      if (next->family)
+        search_after(*next);
+    } else if (search_families()) {
+      continue;
     } else {
       serve_reserved(queue, limit, false);
       if (!round_.has_released)
         reserve_for_blocked();
     }
-    if (std::exchange(round_.has_released, false))
+    if (std::exchange(round_.has_released, false)) {
       unblock();
-    else if (!next)
+      search_families();
+    } else if (!next) {
       break;
+    }
   }
   end_round();
   auto result = std::exchange(to_lease_, {});

@@ -638,6 +638,22 @@ private:
   /// Wakes the shapes that may fit on *x*, which had *before* unused.
   void wake_sleepers(const worker_state& x, const slot_offer& before);
 
+  // -- hidden lanes (dispatcher_families.cpp) ---------------------------------
+
+  /// Returns whether a task of *x* fits below its caps, and on a worker.
+  /// @param uses_gaps Whether the resources that are reserved count as free.
+  bool may_fit(const lane& x, bool uses_gaps) const;
+
+  /// Puts the earliest hidden lane of *x* that may fit in line.
+  /// @returns Whether there is one.
+  bool search(dispatching::lane_family& x);
+
+  /// Does that for all families.
+  bool search_families();
+
+  /// Searches the family of *x*, if that is due after a turn of *x*.
+  void search_after(lane& x);
+
   // -- classes (dispatcher_classes.cpp) ---------------------------------------
 
   /// @param group The shard in which the tasks wait, unless it is this one.

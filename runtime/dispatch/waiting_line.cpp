@@ -73,6 +73,14 @@ task_queue& waiting_line::queue_of(uint32_t product, uint32_t task_class,
   out.in = &owner.lanes[x.shape->number];
   out.in->shape = out.shape = x.shape;
   out.in->product = &owner;
+  if (auto& shape = *x.shape; shape.size.ram_mib > 0 && shape.nodes == 1
+                              && !shape.is_foreign && !shape.is_private_queue) {
+    auto rest = shape.size;
+    rest.ram_mib = 0;
+    out.in->family = &owner.families[{shape.kind, shape.labels, rest}];
+    if (out.in->family->number == 0)
+      out.in->family->number = ++last_family_number_;
+  }
   for (auto& [name, places] : x.pools) {
     auto& pool = owner.pools[name];
     pool.name = name;
@@ -125,6 +133,7 @@ bool waiting_line::sort(task_queue& x) {
 void waiting_line::keep_only(const std::set<uint32_t>& classes) {
   for (auto& [number, product] : products_) {
     std::set<const lane*> lanes;
+    std::set<const lane_family*> families;
     std::set<const pool_state*> pools;
     for (auto& [task_class, x] : product.queues) {
       if (!classes.contains(task_class)) {
@@ -132,6 +141,7 @@ void waiting_line::keep_only(const std::set<uint32_t>& classes) {
         continue;
       }
       lanes.insert(x.in);
+      families.insert(x.in->family);
       for (auto& place : x.pools)
         pools.insert(place.pool);
     }
@@ -139,6 +149,8 @@ void waiting_line::keep_only(const std::set<uint32_t>& classes) {
                   [&](auto& x) { return !classes.contains(x.first); });
     std::erase_if(product.lanes,
                   [&](auto& x) { return !lanes.contains(&x.second); });
+    std::erase_if(product.families,
+                  [&](auto& x) { return !families.contains(&x.second); });
     std::erase_if(product.full_pools,
                   [&](auto* x) { return !pools.contains(x); });
     std::erase_if(product.pools,
@@ -161,24 +173,53 @@ void waiting_line::move(task_queue& x, task_queue::phase to) {
   x.state = to;
   x.sorted_at = x.after;
   for_each_order(x, [&](auto& order) { order.insert(&x); });
-  if (was_ready == x.in->queues.empty())
-    count_ready(*x.in, !was_ready);
-  update(*x.in);
+  auto is_changed = was_ready == x.in->queues.empty();
+  if (is_changed)
+    shares_.count_waiting(x.product, x.shape->charge(), !was_ready);
+  if (auto* family = x.in->family) {
+    if (auto* other = family->sort(*x.in))
+      relist(*other);
+    if (family->has_hidden_lanes())
+      long_families_.try_emplace(family->number, family);
+    else
+      long_families_.erase(family->number);
+  }
+  if (is_changed || x.in->family)
+    relist(*x.in);
+  else
+    update(*x.in);
 }
 
 // -- lanes and shapes ---------------------------------------------------------
 
-void waiting_line::count_ready(lane& x, bool is_ready) {
+void waiting_line::relist(lane& x) {
   auto& product = *x.product;
-  shares_.count_waiting(product.number, x.shape->charge(), is_ready);
-  if (is_ready) {
-    product.ready_lanes.emplace(x.shape->number, &x);
+  if (x.queues.empty() || x.is_hidden()) {
+    product.ready_lanes.erase(x.shape->number);
+    if (product.ready_lanes.empty())
+      ready_products_.erase(product.number);
+  } else if (product.ready_lanes.try_emplace(x.shape->number, &x).second) {
     ready_products_.try_emplace(product.number, &product);
-    return;
+    // It has missed the events that would have woken it while it was hidden.
+    if (x.family)
+      return resume(x);
   }
-  product.ready_lanes.erase(x.shape->number);
-  if (product.ready_lanes.empty())
-    ready_products_.erase(product.number);
+  update(x);
+}
+
+void waiting_line::show(lane& x) {
+  x.is_found = true;
+  found_.push_back(&x);
+  relist(x);
+}
+
+void waiting_line::end_searches() {
+  for (auto* x : std::exchange(found_, {})) {
+    x->is_found = false;
+    x->family->found = nullptr;
+    x->family->refusals = 0;
+    relist(*x);
+  }
 }
 
 void waiting_line::suspend(lane& x) {
@@ -210,8 +251,9 @@ void waiting_line::update(lane& x) {
   auto& shape = *x.shape;
   auto had_lanes = !shape.lanes.empty();
   change_key(shape.lanes, x, x.rank,
-             x.queues.empty() || x.is_suspended ? std::nullopt
-                                                : std::optional{rank_of(x)});
+             x.queues.empty() || x.is_suspended || x.is_hidden()
+               ? std::nullopt
+               : std::optional{rank_of(x)});
   if (had_lanes == shape.lanes.empty())
     for (auto* what : shape.matching)
       what->ready_shapes += had_lanes ? -1 : 1;

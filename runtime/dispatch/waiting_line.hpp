@@ -51,6 +51,11 @@ public:
   /// Ends a suspension, and applies a rank that may have improved.
   void resume(lane& x);
 
+  /// Puts a hidden lane in line until `end_searches`.
+  void show(lane& x);
+
+  void end_searches();
+
   void set_phase(task_shape& x, task_shape::phase to);
 
   /// Wakes all shapes that are asleep.
@@ -66,6 +71,11 @@ public:
 
   /// Returns the products that have ready queues.
   std::vector<product_state*> ready_products() const;
+
+  /// Returns the families that have hidden lanes, by number.
+  const std::map<uint32_t, lane_family*>& long_families() const {
+    return long_families_;
+  }
 
   const std::map<turn, task_shape*>& turns() const {
     return turns_;
@@ -90,8 +100,9 @@ private:
   /// Changes the phase of *x*, and sorts it in by its cursor.
   void move(task_queue& x, task_queue::phase to);
 
-  /// Records that a lane has gained its first ready queue, or lost its last.
-  void count_ready(lane& x, bool is_ready);
+  /// Adds *x* to the ready lanes of its product, or removes it, as it should
+  /// be.
+  void relist(lane& x);
 
   /// Gives a lane, and then its shape, the place that it should have.
   void update(lane& x);
@@ -104,6 +115,9 @@ private:
   std::map<uint32_t, product_state*> ready_products_;
   std::map<turn, task_shape*> turns_;
   std::set<task_shape*> asleep_;
+  std::map<uint32_t, lane_family*> long_families_;
+  uint32_t last_family_number_ = 0;
+  std::vector<lane*> found_;
   size_t queues_ = 0;
   size_t foreign_queues_ = 0;
 };

@@ -8,6 +8,7 @@
 
 #pragma once
 
+#include "runtime/dispatch/lane_family.hpp"
 #include "runtime/dispatch/pool_limit.hpp"
 #include "runtime/dispatch/queue_reader.hpp"
 #include "runtime/share/share_book.hpp"
@@ -20,6 +21,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <vector>
 
 namespace coppice::dispatching {
@@ -200,6 +202,11 @@ struct task_queue {
 struct product_state;
 
 struct lane {
+  /// Returns whether only a search of its family can put it in line.
+  bool is_hidden() const {
+    return is_in_back && !is_found;
+  }
+
   task_shape* shape = nullptr;
   product_state* product = nullptr;
   /// The ready queues.
@@ -208,6 +215,17 @@ struct lane {
   bool is_suspended = false;
   /// Its key in `task_shape::lanes`, while it is there.
   std::optional<share_book::rank> rank;
+
+  /// Null unless its tasks are of this shard, and need memory on one node.
+  lane_family* family = nullptr;
+  /// Set while it is ready, if it has a family.
+  std::optional<family_place> place;
+  /// It is behind the first lanes of its family, ...
+  bool is_in_back = false;
+  /// ... but in line for this round.
+  bool is_found = false;
+  /// A reservation has refused it, so searches pass it over until this time.
+  std::chrono::milliseconds refused_until{0};
 };
 
 struct product_state {
@@ -217,7 +235,12 @@ struct product_state {
   std::map<uint32_t, lane> lanes;
   std::map<std::string, pool_state> pools;
 
-  /// The lanes that have ready queues, by shape.
+  /// By kind, labels, and size without memory.
+  std::map<std::tuple<std::string, std::vector<std::string>, resources>,
+           lane_family>
+    families;
+
+  /// The lanes that have ready queues and are not hidden, by shape.
   std::map<uint32_t, lane*> ready_lanes;
   /// The ready queues that count towards caps, of this shard and of others.
   queue_order own;
