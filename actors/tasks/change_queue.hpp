@@ -11,6 +11,7 @@
 #include <caf/typed_response_promise.hpp>
 
 #include <deque>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -36,9 +37,21 @@ struct change_queue {
     caf::actor_clock::time_point deadline;
   };
 
-  /// Each request is planned from the outcome of the previous one, so only the
-  /// first has a command in flight.
+  /// The requests that are not planned yet.
   std::deque<request> requests;
+
+  /// The requests whose commands were proposed together, by their order. Each
+  /// command counts on the success of those before it, and no two concern the
+  /// same outermost task. A request whose plan was stale stays here until all
+  /// commands have their outcomes.
+  std::map<size_t, request> proposed;
+
+  /// Number of those commands without an outcome.
+  size_t in_flight = 0;
+
+  /// How many commands may be proposed together. A refused one makes all after
+  /// it stale, so this grows only while none is.
+  size_t window = 1;
 
   std::vector<pending_reply> replies;
 

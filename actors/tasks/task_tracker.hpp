@@ -213,15 +213,18 @@ struct task_tracker_state {
 
   caf::result<proto::Reply> on_change(proto::Request& x);
 
-  /// Answers the first requests, up to one that needs a command.
-  void propose_next_change();
+  /// Answers or proposes the first requests, unless commands are in flight.
+  void propose_changes();
 
+  /// @param place See `change_queue::proposed`.
   /// @param reply The answer if the change was applied.
-  void on_changed(const task_id& id, const proto::Outcome& outcome,
-                  proto::Reply reply);
+  void on_changed(size_t place, const task_id& id,
+                  const proto::Outcome& outcome, proto::Reply reply);
 
-  /// Makes the running attempts follow the first request, and removes it.
-  void complete_change(const task_id& id, proto::Reply reply);
+  /// Makes the running attempts follow a request, even if it is unknown whether
+  /// that was committed, and answers it.
+  void complete_change(const change_queue::request& request, const task_id& id,
+                       proto::Reply reply);
 
   /// Makes an attempt follow the tables.
   /// @param sends_limit Sends its time limit even if that is unchanged.

@@ -13,7 +13,11 @@
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/spec_change.hpp"
+#include "storage/rows/change_rows.hpp"
 
+#include <algorithm>
+#include <ranges>
+#include <set>
 #include <utility>
 
 namespace coppice {
@@ -49,6 +53,25 @@ attempts_of(const tables& store, const lease_book& book, const task_id& id) {
   return out;
 }
 
+/// @param reply The answer if the change was applied.
+proto::Reply reply_after(const proto::Outcome& outcome,
+                         const proto::ChangeRequest& request,
+                         proto::Reply reply) {
+  auto& changed = outcome.change();
+  if (changed.is_stale())
+    return refusal(ec::overloaded, "the task keeps changing; try again");
+  if (outcome.has_error() || changed.has_error())
+    return refusal(
+      to_error(changed.has_error() ? changed.error() : outcome.error()));
+  if (request.now())
+    reply.mutable_change()->add_notes(
+      changed.restarts() == 0 ? "nothing needs a restart"
+      : changed.restarts() == 1
+        ? "its attempt is being restarted"
+        : std::to_string(changed.restarts()) + " attempts are being restarted");
+  return reply;
+}
+
 void add_delivery_notes(const attempt_orders::delivery& x,
                         proto::ChangeReply& out) {
   if (x.is_too_late)
@@ -72,65 +95,80 @@ caf::result<proto::Reply> task_tracker_state::on_change(proto::Request& x) {
   auto promise = self->make_response_promise<proto::Reply>();
   changes.requests.push_back(
     {std::move(*x.mutable_change()), owner_named_by(x.by()), promise});
-  if (changes.requests.size() == 1)
-    propose_next_change();
+  propose_changes();
   return promise;
 }
 
-void task_tracker_state::propose_next_change() {
-  for (auto& all = changes.requests; !all.empty();) {
+void task_tracker_state::propose_changes() {
+  if (changes.in_flight > 0)
+    return;
+  std::set<task_id> wholes;
+  for (auto& all = changes.requests;
+       !all.empty() && changes.in_flight < changes.window;) {
     change_plan plan;
+    auto id = parse_task_id(all.front().what.id());
+    auto must_wait = false;
     auto reply = read_tables(
       *store, [&](const table_view& view, proto::Reply& out) -> result<> {
+        must_wait = id && !wholes.insert(outermost_of(view, id.value())).second
+                    && changes.in_flight > 0;
+        if (must_wait)
+          return ok();
         plan = COPPICE_TRY(
           plan_change(view, all.front().what,
                       {options.max_payload_bytes, wall_clock_ms()}));
         *out.mutable_change() = plan.reply;
         return ok();
       });
+    if (must_wait)
+      return;
+    auto request = std::move(all.front());
+    all.pop_front();
     if (reply.has_error() || !plan.command.has_change()) {
       // A repeated request changes nothing, but the workers may still be
       // behind.
-      auto id = parse_task_id(reply.change().id());
-      complete_change(id ? id.value() : task_id{}, std::move(reply));
+      auto changed = reply.has_error() ? task_id{} : id.value();
+      complete_change(request, changed, std::move(reply));
       continue;
     }
-    plan.command.set_by(all.front().by);
-    auto id = from_ref(plan.command.change().items(0).id());
-    return propose(std::move(plan.command),
-                   [this, id, reply](proto::Outcome& outcome) {
-                     on_changed(id, outcome, reply);
-                   });
+    auto place = changes.in_flight++;
+    auto& command = *plan.command.mutable_change();
+    command.set_based_on(command.based_on() + place);
+    plan.command.set_by(request.by);
+    changes.proposed.emplace(place, std::move(request));
+    propose(std::move(plan.command),
+            [this, place, task = id.value(), reply](proto::Outcome& outcome) {
+              on_changed(place, task, outcome, reply);
+            });
   }
 }
 
-void task_tracker_state::on_changed(const task_id& id,
+void task_tracker_state::on_changed(size_t place, const task_id& id,
                                     const proto::Outcome& outcome,
                                     proto::Reply reply) {
-  auto& first = changes.requests.front();
+  auto& request = changes.proposed.at(place);
   auto& changed = outcome.change();
-  if (changed.is_stale() && ++first.stale_plans < max_stale_plans)
-    return propose_next_change();
-  if (changed.is_stale())
-    reply = refusal(ec::overloaded, "the task keeps changing; try again");
-  else if (outcome.has_error() || changed.has_error())
-    reply = refusal(
-      to_error(changed.has_error() ? changed.error() : outcome.error()));
-  if (reply.has_change() && first.what.now())
-    reply.mutable_change()->add_notes(
-      changed.restarts() == 0 ? "nothing needs a restart"
-      : changed.restarts() == 1
-        ? "its attempt is being restarted"
-        : std::to_string(changed.restarts()) + " attempts are being restarted");
-  // Even if it is unknown whether the change was committed.
-  complete_change(id, std::move(reply));
-  propose_next_change();
+  // Only the first command cannot have been made stale by another of them.
+  if (!changed.is_stale()
+      || (place == 0 && ++request.stale_plans == max_stale_plans)) {
+    complete_change(request, id,
+                    reply_after(outcome, request.what, std::move(reply)));
+    changes.proposed.erase(place);
+  }
+  if (--changes.in_flight > 0)
+    return;
+  auto stale = std::exchange(changes.proposed, {});
+  changes.window
+    = stale.empty() ? std::min(2 * changes.window, max_waiting_changes) : 1;
+  for (auto& x : stale | std::views::values | std::views::reverse)
+    changes.requests.push_front(std::move(x));
+  propose_changes();
 }
 
-void task_tracker_state::complete_change(const task_id& id,
+void task_tracker_state::complete_change(const change_queue::request& request,
+                                         const task_id& id,
                                          proto::Reply reply) {
   auto now = self->clock().now();
-  auto& request = changes.requests.front();
   auto attempts = attempts_of(*store, book, id);
   changes.recent_until = now + options.lease;
   if (changes_option(request.what.change(), "exclude"))
@@ -140,7 +178,6 @@ void task_tracker_state::complete_change(const task_id& id,
   changes.replies.push_back({std::move(reply), request.promise,
                              std::move(attempts),
                              now + limit_confirmation_timeout});
-  changes.requests.pop_front();
   send_orders();
   answer_changes(now);
 }

@@ -31,7 +31,8 @@ std::string inspect_state(const task_tracker_state& x) {
            [](const attempt_key& key) { return to_string(key.task); });
   out.list("connected workers", x.workers,
            [](auto& worker) { return worker.first; });
-  out.line(fmt::format("changes in progress: {}", x.changes.requests.size()));
+  out.line(fmt::format("changes in progress: {}",
+                       x.changes.requests.size() + x.changes.proposed.size()));
   return out.text();
 }
 

@@ -18,6 +18,8 @@ namespace coppice {
 task_tracker_state::~task_tracker_state() {
   refuse_waits();
   answer_changes(caf::actor_clock::time_point::max());
+  for (auto& [place, x] : changes.proposed)
+    changes.requests.push_back(x);
   for (auto& x : changes.requests)
     x.promise.deliver(refusal(ec::deadline_exceeded,
                               "the leader of " + options.group + " changes"));

@@ -15,6 +15,7 @@
 #include "runtime/text/printable.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,6 +23,9 @@
 namespace coppice {
 
 namespace {
+
+/// The leader commits the changes that wait for it together.
+constexpr size_t max_begun_changes = 200;
 
 /// Uploads the local input files of a change. The task's existing excludes
 /// apply, unless the change replaces them.
@@ -84,44 +88,58 @@ std::string check_old_folder(context& ctx, const proto::ChangeRequest& x) {
          + (folder ? folder.value().error().message() : folder.error().message);
 }
 
-void print_change(context& ctx, const proto::ChangeRequest& request,
-                  const proto::ChangeReply& x) {
+/// A change whose answer has not been printed yet.
+struct begun_change {
+  client::call_ptr call;
+  std::string warning;
+};
+
+exit_code print_answer(context& ctx, const proto::ChangeRequest& request,
+                       const begun_change& begun, bool json) {
+  auto reply = COPPICE_TRY(ctx.take_reply(ctx.cluster().finish(begun.call)));
+  auto& x = *reply.mutable_change();
+  if (!begun.warning.empty())
+    x.add_notes(begun.warning);
   auto what = x.what().empty() ? std::string{} : ": " + printable(x.what());
-  ctx.out << x.id()
-          << (request.retry() ? " waits for another attempt"
-              : what.empty()  ? " is unchanged"
-                              : " is changed")
-          << what << std::endl;
+  if (json)
+    ctx.out << to_json(x) << std::endl;
+  else
+    ctx.out << x.id()
+            << (request.retry() ? " waits for another attempt"
+                : what.empty()  ? " is unchanged"
+                                : " is changed")
+            << what << std::endl;
+  for (auto& note : x.notes())
+    ctx.complain(note);
+  return exit_code::success;
 }
 
-/// Changes one task after the other; a refusal does not stop the rest.
+/// Changes the tasks, many at a time; a refusal does not stop the rest.
 exit_code change_options(context& ctx, const proto::ChangeRequest& what,
                          const std::vector<std::string>& ids, bool json) {
   auto code = exit_code::success;
+  auto continues_after = [&](exit_code own) {
+    code = own == exit_code::success ? code : own;
+    return code == exit_code::success || code == exit_code::refused;
+  };
   local_inputs files;
-  for (auto& id : ids) {
-    proto::Request request;
-    auto& x = *request.mutable_change() = what;
-    x.set_key(make_idempotency_key());
-    x.set_id(id);
-    auto warning = check_old_folder(ctx, x);
-    auto own = send_files(ctx, files, x);
-    auto answer = own == exit_code::success ? ctx.ask(request) : own;
-    if (!answer) {
-      code = answer.error();
-      if (code != exit_code::refused)
+  // The first answer shows that there is a connection to send the others on.
+  for (size_t at = 0, n = 1; at < ids.size(); n = max_begun_changes) {
+    std::vector<begun_change> begun;
+    for (auto end = std::min(at + n, ids.size()); at < end; ++at) {
+      proto::Request request;
+      auto& x = *request.mutable_change() = what;
+      x.set_key(make_idempotency_key());
+      x.set_id(ids[at]);
+      auto warning = check_old_folder(ctx, x);
+      if (auto sent = send_files(ctx, files, x); sent == exit_code::success)
+        begun.push_back({ctx.cluster().begin(std::move(request)), warning});
+      else if (!continues_after(sent))
         return code;
-      continue;
     }
-    auto& reply = answer.value();
-    if (!warning.empty())
-      reply.mutable_change()->add_notes(warning);
-    if (json)
-      ctx.out << to_json(reply.change()) << std::endl;
-    else
-      print_change(ctx, x, reply.change());
-    for (auto& note : reply.change().notes())
-      ctx.complain(note);
+    for (auto& x : begun)
+      if (!continues_after(print_answer(ctx, what, x, json)))
+        return code;
   }
   if (code == exit_code::success)
     warn_of_nodes(ctx, what.change().values(), false);

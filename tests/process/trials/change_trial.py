@@ -179,6 +179,19 @@ def check_gitignore(x):
     assert "there is no node 'nowhere'" in x.run("run", "--node=nowhere", "--", "true").stderr
 
 
+def check_many_ids(x):
+    """Of many tasks, each is changed once and answered in order, although some are repeated or refused."""
+    x.start(x.manager)
+    specs = x.top / "specs"
+    specs.write_text('{"kind":"noop"}\n' * 450)
+    ids = x.ask("submit", specs).split()
+    x.ask("cancel", *ids[::3])
+    done = x.run("retry", "--priority=2", *ids)
+    assert done.returncode != 0 and [y.split()[0] for y in done.stdout.splitlines()] == ids[::3], done
+    lines = x.ask("change", "--priority=3", *(y for y in ids for _ in range(2 if y.endswith("7") else 1))).splitlines()
+    assert [y.split()[0] for y in lines if " is changed" in y] == ids, lines
+
+
 def check_full_disk(x):
     """A failure on a disk that others have filled is no try, but one on a disk that the task has filled is."""
     disk = x.top / "disk"
@@ -201,7 +214,7 @@ def check_full_disk(x):
 
 
 CHECKS = [check_four_rescues, check_now, check_inputs_in_checkpoint, check_broken_node, check_unnamed_files,
-          check_output_of_some_pieces, check_gitignore]
+          check_output_of_some_pieces, check_gitignore, check_many_ids]
 
 
 def run(args, folder):
