@@ -60,6 +60,12 @@ bool git_listing::is_ignored_without_git(const fs::path& path, bool is_folder) {
   return false;
 }
 
+result<> git_listing::okay() const {
+  for (auto& [top, x] : patterns_)
+    COPPICE_TRY(x.okay());
+  return ok();
+}
+
 void git_listing::include(const fs::path& folder) {
   for (auto x = folder; !listed_folders_.contains(x); x = x.parent_path()) {
     if (std::error_code ignored; fs::exists(x / ".git", ignored))

@@ -33,6 +33,9 @@ public:
     return failed_folder_;
   }
 
+  /// Returns the first error from reading a .gitignore in place of git, if any.
+  result<> okay() const;
+
 private:
   /// Lists *folder* if it is in a repository, unless a listing includes it.
   void include(const std::filesystem::path& folder);

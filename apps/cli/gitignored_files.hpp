@@ -32,8 +32,8 @@ public:
   bool is_in_cache(file_source x) const;
 
   /// Returns the first error from reading a .gitignore, if any.
-  const result<>& okay() const {
-    return patterns_.okay();
+  result<> okay() const {
+    return patterns_.okay() ? listing_.okay() : patterns_.okay();
   }
 
   /// @copydoc git_listing::failed_folder

@@ -262,6 +262,11 @@ exit_code follow_flow(context& ctx, const std::string& id,
     constexpr size_t max_named_jobs = 10;
     for (auto& job : totals.without_outputs | std::views::take(max_named_jobs))
       name_undeclared_files(ctx, job);
+    if (auto n = totals.without_outputs.size(); n > max_named_jobs)
+      ctx.complain("the other last jobs without 'output' ("
+                   + std::to_string(n - max_named_jobs)
+                   + ") may have written files too; 'coppice get RUN/JOB' "
+                     "fetches them");
   }
   if (!run.warning().empty())
     ctx.complain("warning: " + run.warning());
