@@ -116,7 +116,8 @@ item_type failure(const attempt_key& key, proto::Reason why, std::string code,
 
 bool is_stop(proto::Reason x) {
   return x == proto::CANCEL_REQUESTED || x == proto::TOTAL_TIMEOUT
-         || x == proto::STALLED || x == proto::NODE_DRAINED;
+         || x == proto::STALLED || x == proto::NODE_DRAINED
+         || x == proto::NODE_STOPPED;
 }
 
 } // namespace
@@ -252,6 +253,9 @@ item_type end_of_lease(const attempt_key& key, const proto::FinishLease& said,
   x.set_result(said.result());
   if (said.outcome() == proto::SUCCEEDED)
     x.clear_error();
+  else if (said.outcome() == proto::FAILED
+           && x.error().code() == "node_stopped")
+    x.set_reason(proto::NODE_STOPPED);
   return x;
 }
 

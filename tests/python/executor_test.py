@@ -42,7 +42,8 @@ class ExecutorTest(ClusterTest):
     """Tests coppice.Executor against a real cluster."""
 
     def pool(self, **options):
-        return self.enterContext(coppice.Executor(python=sys.executable, **options))
+        """Returns an executor that starts a process for each task."""
+        return self.enterContext(coppice.Executor(python=sys.executable, reuse_processes=False, **options))
 
     # The calls must count as short on a busy machine too.
     @unittest.mock.patch.multiple(series, LONG_SECONDS=PATIENCE, PROBE_SECONDS=PATIENCE, MIN_LOAD_SECONDS=PATIENCE)

@@ -13,17 +13,21 @@ import subprocess
 import sys
 import threading
 import time
+import unittest.mock
 import warnings
 
 import coppice
 import joblib
 from harness.clocked_cluster import PATIENCE, eventually
-from coppice._calls.pool import Pool
+from coppice._calls import call, pool as pools
+from coppice._calls.pool import DefaultPool, Pool
+from coppice._calls.pool_process import PoolProcess
+from coppice._calls.transfer import StoredResult
 from real_cluster import ClusterTest, cli
 
 
 class PoolTest(ClusterTest):
-    """Executors with max_workers, and what both modes have in common."""
+    """Executors that keep their processes, and what they have in common with the others."""
 
     def pool(self, **options):
         """Returns an executor that is shut down when the test ends."""
@@ -45,13 +49,105 @@ class PoolTest(ClusterTest):
         self.assertEqual(pool.submit(sum, [pool.submit(abs, -2), 3]).result(), 5)
         self.assertRaises(ZeroDivisionError, pool.submit(abs, pool.submit(divmod, 1, 0)).result)
 
+    def test_a_large_result_reaches_the_caller_only_if_it_is_needed_there(self):
+        class Box:
+            def __init__(self, data):
+                self.data = data
+        pool, gate, large, method = self.pool(), concurrent.futures.Future(), os.urandom(100_000), Box.__init__
+        with unittest.mock.patch.object(StoredResult, "download", autospec=True,
+                                        side_effect=StoredResult.download) as download:
+            box = pool.submit(lambda _: Box(large), gate)
+            same = pool.submit(lambda x: x, box)
+            sizes = [x.submit(lambda y: len(y[0].data), [same]) for x in (pool, self.pool(reuse_processes=False))]
+            gate.set_result(None)
+            self.assertEqual(([x.result(PATIENCE) for x in sizes], download.call_count), ([100_000] * 2, 0))
+            pool.shutdown()
+            self.assertEqual((type(same.result()), same.result().data, download.call_count), (Box, large, 1))
+            self.assertIs(Box.__init__, method)
+            other = self.pool(product="other", reuse_processes=False)
+            self.assertEqual(other.submit(lambda x: x.data, box).result(PATIENCE), large)
+
+    def test_a_result_is_downloaded_if_its_call_waits_for_long(self):
+        (first := call.Future(False))._pass_on(lambda: None)
+        first._end_stored(stored := unittest.mock.Mock(data=None))
+        waiting = call.Call(0, [], [], b"", call.Future(False), [], [first, call.Future(False)])
+        for age, downloads in (0, 0), (call.HOLD_SECONDS + 1, 1):
+            stored.found_at = time.monotonic() - age
+            self.assertEqual((waiting.resolve(list), stored.download.call_count), (False, downloads))
+
+    def test_by_default_processes_stay_and_each_call_finds_only_the_inputs(self):
+        def work(command=""):
+            found = sorted(os.listdir()), os.listdir("in"), pathlib.Path("in/a").read_text()
+            os.system(command)
+            os.chdir("/")
+            return os.getpid(), os.environ["COPPICE_TASK_ID"], found
+        os.mkdir("in")
+        pathlib.Path("in/a").write_text("1")
+        pool, pids = self.pool(input="in", idle_timeout=PATIENCE), []
+        for command in "", "mkdir -p new/deep; touch new/deep/b in/c", "printf 2 >in/a", "":
+            pid, task, found = (future := pool.submit(work, command)).result(PATIENCE)
+            self.assertEqual((task, found), (future.task.id, ([".coppice", "in"], ["a"], "1")))
+            pids.append(pid)
+        self.assertEqual([pids.index(x) for x in pids], [0, 0, 2, 3])
+
+    def test_some_options_give_each_call_a_process(self):
+        for options in {"reuse_processes": False}, {"gpus": 1}, {"key": "k"}, {"output": "o"}, {"delay": 1}:
+            self.assertIsNone(self.pool(**options)._tracker.pool)
+        self.assertRaises(ValueError, self.pool, max_workers=1, reuse_processes=False)
+        self.assertRaises(coppice.Refused, self.pool(label="no such label!").submit, abs, 1)
+
+    def test_calls_run_once_if_workers_reach_no_gateway(self):
+        def work(x, ledger=self.home / "ledger"):
+            with open(ledger, "a") as file:
+                return file.write(x)
+        (python := self.home / "python").write_text(f'#!/bin/sh\nCOPPICE_TASK_CA= exec {sys.executable} "$@"')
+        python.chmod(0o755)
+        client = coppice.Client()
+        client._gateways.ca = None  # Without the certificate, the processes trust no gateway.
+        with self.assertLogs("coppice") as logged, coppice.Executor(client, python=str(python)) as pool:
+            self.assertEqual(list(pool.map(work, "ab")), [1, 1])
+            self.assertEqual(pool.submit(work, "c").task.info()["kind"], "exec")
+        self.assertRegex("".join(logged.output), "each call now starts a process.*reaches no gateway")
+        self.assertEqual(sorted(pathlib.Path("ledger").read_text()), list("abc"))
+
+    def test_a_call_with_a_large_checkpoint_gets_its_own_process(self):
+        def work():
+            if state := coppice.restore(None):
+                return len(state)
+            coppice.checkpoint(bytes(2 << 20))
+            os.kill(os.getpid(), signal.SIGKILL)
+        with self.assertLogs("coppice") as logged:
+            self.assertEqual(self.pool().submit(work).result(PATIENCE), 2 << 20)
+        self.assertIn("a checkpoint has more than 1 MiB", "".join(logged.output))
+
+    def test_a_call_that_its_node_stops_uses_no_try(self):
+        def work(mark=self.home / "stopped"):
+            if mark.exists():
+                return "again"
+            mark.touch()
+            pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted").touch()
+            os.kill(os.getppid(), signal.SIGTERM)
+            time.sleep(PATIENCE)
+        future = self.pool(attempts=1).submit(work)
+        self.assertEqual(future.result(PATIENCE), "again")
+        self.assertEqual(future.task.info()["attempts"][0]["reason"], "NODE_STOPPED")
+
+    @unittest.mock.patch.multiple(pools, COUNT_SECONDS=0, MAX_DEFAULT_SIZE=7, get_task_summaries=lambda *_: [])
+    def test_the_default_pool_grows_with_its_queue_and_the_cluster(self):
+        pool = DefaultPool(None, "queue", lambda key: {"id": key})
+        for calls, slots, processes, admits in (2, 2, 2, True), (9, 2, 4, True), (9, 3, 6, True), (9, 8, 7, False):
+            pool.queued = set(range(calls))
+            with unittest.mock.patch.object(pools, "count_slots", return_value=slots):
+                pool.maintain(1000)
+            self.assertEqual((len(pool.processes), pool.admit_call()), (processes, admits))
+
     def test_a_crash_fails_only_its_call(self):
         def work(x):
             if x == 7:
                 os.kill(os.getpid(), signal.SIGSEGV)
             return x
-        for size in None, 1:
-            results = self.pool(max_workers=size).map(work, range(10), chunksize=5)
+        for options in {"reuse_processes": False}, {"max_workers": 1}:
+            results = self.pool(**options).map(work, range(10), chunksize=5)
             self.assertEqual([next(results) for _ in range(7)], list(range(7)))
             with self.assertRaisesRegex(coppice.TaskFailed, r"work\(7\)") as caught:
                 next(results)
@@ -116,9 +212,9 @@ print(open("rows").read(), gzip.open("rows.gz", "rt").read())""")
 
             def __reduce__(self):
                 return int, ("no number",)
-        for pool in self.pool(), self.pool(max_workers=1):
-            for call in (Broken(), 1), (abs, Broken()):
-                self.assertRaisesRegex(ValueError, "no number", pool.submit(*call).result)
+        for pool in self.pool(reuse_processes=False), self.pool(max_workers=1):
+            for words in (Broken(), 1), (abs, Broken()):
+                self.assertRaisesRegex(ValueError, "no number", pool.submit(*words).result)
         self.assertRaisesRegex(concurrent.futures.BrokenExecutor, "no number",
                                self.pool(initializer=Broken()).submit(abs, 1).result)
 
@@ -137,9 +233,9 @@ print(open("rows").read(), gzip.open("rows.gz", "rt").read())""")
             warnings.warn("warned")
             logging.getLogger("mine").error("logged")
             print("x" * 1_000_000)
-        for size, shows in (None, True), (1, True), (1, False):
+        for reuses, shows in (False, True), (True, True), (True, False):
             with contextlib.redirect_stderr(io.StringIO()) as seen:
-                self.pool(max_workers=size, show_output=shows).submit(emit_output).result()
+                self.pool(reuse_processes=reuses, show_output=shows).submit(emit_output).result()
             self.assertRegex(seen.getvalue(), "(?s)printed.*warned.*logged" if shows else "^$")
             self.assertLess(len(seen.getvalue()), 70_000)
 
@@ -186,6 +282,18 @@ print(open("rows").read(), gzip.open("rows.gz", "rt").read())""")
         self.assertTrue(set(results) <= set(lines) and len(lines) <= 90 + 9, lines)
         calls = [self.client.task(x["id"]).info() for x in self.client.tasks(product="ledger", kind="private-queue")]
         self.assertEqual([sum(y["outcome"] == "SUCCEEDED" for y in x["attempts"]) for x in calls], [1] * 90)
+
+    def test_a_stopping_process_leaves_an_unreported_outcome_to_its_next_attempt(self):
+        def process():
+            out = PoolProcess.__new__(PoolProcess)
+            vars(out).update(channel=channel, gateways=unittest.mock.Mock(), stop_request=self.home, idle_seconds=0,
+                             start_runner=lambda: None)
+            return out
+        channel, end = unittest.mock.Mock(), {"outcome": "SUCCEEDED", "result": "r"}
+        process().follow(unittest.mock.Mock(id="1.1.1.1", latest={"finish": end}, **{"act.side_effect": [True, False]}))
+        channel.load.return_value = channel.save.call_args.args[0]
+        (successor := process()).run_calls()
+        self.assertEqual(successor.gateways.ask.call_args.args, ("/v1/leases/1.1.1.1/finish", end))
 
     def test_a_killed_client_leaves_no_process(self):
         client = self.script("pool = coppice.Executor(2, idle_timeout=1, product='killed', python=sys.executable)\n"

@@ -41,6 +41,8 @@ class LeaseChannel:
         self.text = ""
         self.lock = threading.RLock()
         self.is_sending = self.must_stop = False
+        #: What `save` raises for a checkpoint beyond the limit.
+        self.too_large: type[Exception] = ValueError
 
     def progress(self, percent: float, message: str) -> None:
         self.send("progress", {"percent": percent, "message": message})
@@ -50,7 +52,7 @@ class LeaseChannel:
 
     def save(self, checkpoint: bytes, is_late: bool = False) -> None:
         if len(checkpoint) > MAX_CHECKPOINT:
-            raise ValueError(f"the checkpoint has {len(checkpoint)} bytes; that of a function may have 1 MiB")
+            raise self.too_large(f"the checkpoint has {len(checkpoint)} bytes; that of a function may have 1 MiB")
         self.send("checkpoint", {"data": base64.b64encode(checkpoint).decode()})
 
     def load(self) -> bytes | None:

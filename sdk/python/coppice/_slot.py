@@ -31,6 +31,8 @@ class Lease:
     def __init__(self, gateways: Gateways, lease: Json, runner: Runner) -> None:
         self.gateways, self.id, self.runner = gateways, lease["id"], runner
         self.third_of_lease = seconds(lease["duration"]) / 3
+        #: How long to try one report. A gateway that hangs must leave time for another.
+        self.report_seconds = max(self.third_of_lease, 1)
         #: The latest body for each route; a checkpoint only until it is durable.
         self.latest: dict[str, Json] = {"progress": {}}
         self.kill_at = math.inf
@@ -76,9 +78,7 @@ class Lease:
 
     def post(self, what: str) -> None:
         """Posts the latest report of one kind, and stops the task if the reply says so."""
-        # A gateway that hangs must leave time for another.
-        if "stop" in self.gateways.ask(target("leases", self.id, what), self.latest[what],
-                                       within=max(self.third_of_lease, 1)):
+        if "stop" in self.gateways.ask(target("leases", self.id, what), self.latest[what], within=self.report_seconds):
             self.stop()
 
     def stop(self) -> None:

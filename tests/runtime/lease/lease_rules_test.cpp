@@ -160,6 +160,8 @@ CAF_TEST(an attempt ends as its client says) {
   x = end_of_lease(key, said, {});
   CAF_CHECK_EQUAL(x.error().code(), "bad_input");
   CAF_CHECK_EQUAL(x.reason(), proto::REASON_UNSPECIFIED);
+  said.mutable_error()->set_code("node_stopped");
+  CAF_CHECK_EQUAL(end_of_lease(key, said, {}).reason(), proto::NODE_STOPPED);
 }
 
 CAF_TEST(a long error is truncated before it is reported) {

@@ -9,11 +9,17 @@ import dataclasses
 import os
 import pickle
 import threading
-from collections.abc import Iterator
+import time
+from collections.abc import Callable, Iterator
 from typing import Any
 
+from .._errors import Refused
 from .._task import Task
-from .packing import Blob, Packer, Part
+from .packing import LargeValue, Packer, Part
+from .transfer import StoredResult
+
+#: A stored result is downloaded if a call that needs it still waits after this time, because it may leave the history.
+HOLD_SECONDS = 600
 
 
 class RemoteTraceback(Exception):
@@ -32,6 +38,11 @@ class Future(concurrent.futures.Future[Any]):
         #: If the executor has a key: represents this future in the fingerprints of calls that depend on it.
         self._fingerprint = b""
         self._notified = threading.Lock()
+        #: Whether the future is an argument of a call, and whether it has a callback, which will want the result.
+        self._is_argument = self._has_callback = False
+        #: The result, while it has not been unpickled here.
+        self._stored: StoredResult | None = None
+        self._loading = threading.Lock()
 
     def cancel(self) -> bool:
         """Cancels the call. Returns False if it is running or has ended; `task.cancel()` stops a running call."""
@@ -43,11 +54,42 @@ class Future(concurrent.futures.Future[Any]):
         return self._drop()
 
     def result(self, timeout: float | None = None) -> Any:
+        """Also downloads a large result that so far only other calls have needed. *timeout* does not limit that."""
         try:
-            return super().result(timeout)
+            super().result(timeout)
         except KeyboardInterrupt:
             self._abort()
             raise
+        self._load()
+        return super().result()
+
+    def add_done_callback(self, fn: Callable[[Any], object]) -> None:
+        self._has_callback = True
+        self._load()  # A callback must not block, and that of asyncio need not use `result`.
+        super().add_done_callback(fn)
+
+    def _pass_on(self, notify: Callable[[], None]) -> None:
+        """Notes that the future is an argument of a call, and calls *notify* once it has ended."""
+        self._is_argument = True
+        super().add_done_callback(lambda _: notify())
+
+    def _is_wanted(self) -> bool:
+        """Returns whether this program probably needs the result itself."""
+        return self._has_callback or not self._is_argument
+
+    def _load(self) -> None:
+        with self._loading:
+            if self._stored:
+                self._result, self._stored = pickle.loads(self._stored.download()), None
+
+    def _end_stored(self, result: StoredResult) -> None:
+        """Completes the future. Leaves its result in the store, unless this program wants it."""
+        self._begin()
+        with self._loading, contextlib.suppress(concurrent.futures.InvalidStateError):
+            if not self._is_wanted() and not self.cancelled():
+                self._stored = result
+                return self.set_result(None)
+        self._end(result.download(), "")
 
     def _abort(self) -> None:
         """Stops the call even if it is running, unless the executor has a key."""
@@ -124,13 +166,25 @@ class Call:
         for _, parts in [*self.arguments, *self.results.items()]:
             yield from parts
 
-    def resolve(self) -> bool:
-        """Returns whether all awaited futures have ended. If one has failed, so does this call."""
-        if not all(x.done() for x in self.awaited):
+    def resolve(self, usable: Callable[[list[StoredResult]], list[StoredResult]]) -> bool:
+        """Returns whether all awaited futures have ended. If one has failed, so does this call.
+
+        *usable* selects the results that the call reads from the store. Downloading the others may raise Unavailable.
+        """
+        is_ready = all(x.done() for x in self.awaited)
+        stored = {id(x): y for x in self.awaited if isinstance(x, Future) and (y := x._stored) and y.data is None}
+        direct = usable(list(stored.values())) if is_ready else []
+        for y in stored.values():
+            if y not in direct and (is_ready or time.monotonic() - y.found_at > HOLD_SECONDS):
+                with contextlib.suppress(Refused):  # `result` raises it again.
+                    y.download()
+        if not is_ready:
             return False
         try:
             packer = Packer()
-            self.results = self.results or {id(x): packer.pack(x.result()) for x in self.awaited}
+            self.results = self.results or {
+                id(x): [stored[id(x)]] if stored.get(id(x)) in direct else packer.pack(x.result())
+                for x in self.awaited}
         except BaseException as why:
             self.future._fail(why)
         return True
@@ -140,6 +194,6 @@ class Call:
         shown = (f"<{x.__name__}>" if isinstance(x, type) else repr(x) for x in self.summary)
         return f"call {self.position}, {function}({', '.join(shown)})"
 
-    def blobs(self) -> set[Blob]:
+    def blobs(self) -> set[LargeValue]:
         """Returns the parts that are too large to send inline."""
-        return {x for x in self.parts() if isinstance(x, Blob)}
+        return {x for x in self.parts() if isinstance(x, LargeValue)}

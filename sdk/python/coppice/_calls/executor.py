@@ -22,10 +22,12 @@ from .fingerprint import ClassNames, Fingerprints
 from .map_results import MapResults, Row
 from .own_modules import OwnModules
 from .packing import Packer
+from .pool import count_slots
+from .remote import YIELD_SECONDS
 from .sender import Sender
 from .series import Series, Timing
 from .template import Template, short_hash
-from .tracker import Tracker, count_slots
+from .tracker import Tracker
 
 if TYPE_CHECKING:
     from typing_extensions import Unpack
@@ -33,6 +35,11 @@ if TYPE_CHECKING:
 #: The task options that an executor with a pool of processes refuses.
 NOT_WITH_POOL = {"output", "resume", "resume_every", "continue_on", "attempt_timeout", "warn_signal", "warn_before",
                  "nodes"}
+#: With these options too, the default is a process for each call. With a key, calls must not depend on this program to
+#: replace processes. The others delay calls, while a pool would hold slots, or they control the process of one call.
+NOT_WITH_DEFAULT_POOL = NOT_WITH_POOL | {
+    "key", "gpus", "pool", "delay", "at", "after", "after_any", "after_failure", "paused", "ram_max", "preemptible",
+    "stall_timeout", "stop_signal", "stop_timeout"}
 
 
 def shut_down_in_thread(tracker: Tracker) -> None:
@@ -43,14 +50,15 @@ def shut_down_in_thread(tracker: Tracker) -> None:
 class Executor(concurrent.futures.Executor):
     """Runs functions as tasks on the workers of a cluster. It reads its input files once, when it is created.
 
-    With *max_workers* or an *initializer*, processes stay alive between calls, until they are idle for *idle_timeout*.
+    Up to *max_workers* processes stay alive between calls, until they are idle for *idle_timeout*. Without
+    *reuse_processes*, and by default with options such as *gpus*, each call starts a process.
     With a *key*, a later program that makes the same calls in the same order gets their results.
     """
 
     def __init__(self, client: Client | int | None = None, *, max_workers: int | None = None,
                  initializer: Callable[..., object] | None = None, initargs: Iterable[Any] = (),
-                 idle_timeout: Time | None = None, python: str = "python3", progress: bool = True,
-                 show_output: bool = True, **options: Unpack[CommandOptions]) -> None:
+                 idle_timeout: Time | None = None, reuse_processes: bool = True, python: str = "python3",
+                 progress: bool = True, show_output: bool = True, **options: Unpack[CommandOptions]) -> None:
         if isinstance(client, int) and max_workers is None:  # As for Python's own executors.
             client, max_workers = None, client
         if not isinstance(client, (Client, type(None))):
@@ -63,8 +71,11 @@ class Executor(concurrent.futures.Executor):
         given = {name for name, x in options.items() if x is not None}
         if unfit := ({"stdin", "folder"} & set(options)) | (NOT_WITH_POOL & given if is_pooled else set()):
             raise TypeError(f"the option {unfit.pop()!r} does not apply here" + " with max_workers" * is_pooled)
-        if idle_timeout is not None and (not is_pooled or seconds(idle_timeout) <= 0):
-            raise ValueError("idle_timeout needs max_workers, and must be above 0")
+        if is_pooled and not reuse_processes:
+            raise ValueError("max_workers and initializer need reuse_processes")
+        has_default_pool = reuse_processes and not is_pooled and not NOT_WITH_DEFAULT_POOL & given
+        if idle_timeout is not None and (not (is_pooled or has_default_pool) or seconds(idle_timeout) <= 0):
+            raise ValueError("idle_timeout needs processes that stay alive, and must be above 0")
         client = client or Client()
         sender = Sender(client, Template(client, python, options), show_output)
         self._is_kept, self._shows_progress = bool(sender.key), progress
@@ -73,9 +84,11 @@ class Executor(concurrent.futures.Executor):
         self._marks: dict[str, str] = {}
         if is_pooled:
             self._use_pool(sender, max_workers, initializer and functools.partial(initializer, *initargs), idle_timeout)
+        elif has_default_pool:
+            sender.use_pool(None, seconds(idle_timeout or YIELD_SECONDS), Packer().pack(None), {})
         self._tracker = Tracker(sender)
         watch(self._tracker)
-        if is_pooled:
+        if sender.pool:
             weakref.finalize(self, shut_down_in_thread, self._tracker).atexit = False
 
     @property
@@ -162,5 +175,6 @@ class Executor(concurrent.futures.Executor):
                 calls.append(Call(position, *packed, mark, future, [summary_of(x) for _, x in row], awaited))
             self._positions += len(calls)
             name = str(getattr(function, "__name__", type(function).__name__))[:40]
-            self._tracker.add(series := Series(name, calls, size, common, bool(self._tracker.pool), timing))
+            is_pooled = bool(self._tracker.pool and not self._tracker.pool.is_retired)
+            self._tracker.add(series := Series(name, calls, size, common, is_pooled, timing))
         return series, [x.future for x in calls]

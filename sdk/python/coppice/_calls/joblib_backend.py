@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 class Backend(AutoBatchingMixin, ParallelBackendBase):  # type: ignore[misc]
     """A joblib backend that runs batches of calls in the cluster."""
 
-    # Without max_workers, each batch starts a process.
+    # Without a pool, each batch starts a process.
     MIN_IDEAL_BATCH_DURATION: float = 5
     MAX_IDEAL_BATCH_DURATION = 30
     supports_timeout = supports_retrieve_callback = True

@@ -32,8 +32,18 @@ def remove_file(path: str, owner: int) -> None:
             os.unlink(path)
 
 
-class Blob:
-    """A large value that is sent as an input file. It stays in a temporary file while a call refers to it."""
+class LargeValue:
+    """Pickled data that a call gets as a file, whose *name* is its hash. An order has only that name."""
+
+    def __init__(self, name: str, size: int) -> None:
+        self.name, self.size = name, size
+
+    def __reduce__(self) -> tuple[type[str], tuple[str]]:
+        return str, (self.name,)
+
+
+class Blob(LargeValue):
+    """A large value of this program. It stays in a temporary file while a call refers to it."""
 
     #: The blobs that are still referenced, by the hash of their content.
     living: weakref.WeakValueDictionary[str, Blob] = weakref.WeakValueDictionary()
@@ -44,11 +54,8 @@ class Blob:
             weakref.finalize(self, remove_file, file.name, os.getpid()).atexit = False
             file.write(data)
         os.utime(file.name, (1, 1))  # The same bytes make the same input.
-        self.name, self.path, self.size = name, file.name, len(data)
-        self.pid = os.getpid()
-
-    def __reduce__(self) -> tuple[type[str], tuple[str]]:
-        return str, (self.name,)
+        super().__init__(name, len(data))
+        self.path, self.pid = file.name, os.getpid()
 
     @classmethod
     def remove_all(cls) -> None:
@@ -57,8 +64,8 @@ class Blob:
             remove_file(blob.path, blob.pid)
 
 
-#: A piece of pickled data: bytes if it is small, or else a Blob.
-Part = Union[bytes, Blob]
+#: A piece of pickled data: bytes if it is small, or else a LargeValue.
+Part = Union[bytes, LargeValue]
 
 
 def part_of(data: bytes | memoryview) -> Part:

@@ -26,6 +26,15 @@ IDS_AT_ONCE = 100
 CHECK_SECONDS = 0.5
 #: If no process of the pool has started after this time, a warning explains why.
 EXPLAIN_SECONDS = 10
+#: The interval between counts of the cluster's slots, while the default pool is too small for its calls.
+COUNT_SECONDS = 5
+#: The maximum size of the default pool. Each process is a scheduling client, of which a shard allows 1,000.
+MAX_DEFAULT_SIZE = 500
+
+
+def count_slots(gateways: Gateways) -> int:
+    nodes = gateways.ask(target("nodes"), needs="nodes")["nodes"]
+    return max(sum(int(x.get("slots", 0)) for x in nodes if x.get("state") == "healthy"), 1)
 
 
 def get_task_summaries(gateways: Gateways, names: list[str]) -> list[Json]:
@@ -73,6 +82,23 @@ class Pool:
         self.is_stopped = False
         #: The commands that `stop` has cancelled.
         self.stopped: set[str] = set()
+        #: The tasks of calls in the queue that have not been seen to end.
+        self.queued: set[str] = set()
+        #: Whether the calls must leave the queue, and each start a process.
+        self.is_retired = False
+
+    def admit_call(self) -> bool:
+        """Returns whether the next task of calls belongs in the queue."""
+        return True
+
+    def retire(self, why: object) -> None:
+        if not self.is_retired:
+            log.warning("each call now starts a process, because %s", why)
+        self.is_retired = True
+
+    def count_slots(self) -> int:
+        """Returns how many calls can run at once."""
+        return self.size
 
     def maintain(self, calls: int) -> None:
         """Starts commands as needed for *calls* pending calls.
@@ -88,6 +114,9 @@ class Pool:
                 self.follow(info)
             self.check_at = time.monotonic() + CHECK_SECONDS
             self.explain_wait()
+        self.grow(calls)
+
+    def grow(self, calls: int) -> None:
         with self.starting:
             while not self.is_stopped and len(self.processes) < min(calls, self.size):
                 self.processes[name := self.start(self.key)["id"]] = self.ended_tasks
@@ -124,11 +153,14 @@ class Pool:
             self.unstarted.discard(info["id"])
         if info["state"] not in ENDED:
             return
-        if info["state"] != "SUCCEEDED" and self.processes.get(info["id"]) == self.ended_tasks:
+        if self.is_broken_by(info):
             whole = Task(self.gateways, info["id"]).info()
             why = TaskFailed(whole, whole)
             raise BrokenProcessPool(f"a process of the pool cannot run: {why}") from RemoteTraceback(why.output)
         self.processes.pop(info["id"], None)
+
+    def is_broken_by(self, ended: Json) -> bool:
+        return bool(ended["state"] != "SUCCEEDED" and self.processes.get(ended["id"]) == self.ended_tasks)
 
     def stop(self, within: float) -> None:
         """Cancels all commands, including one that another thread is submitting, and starts no more."""
@@ -146,3 +178,39 @@ class Pool:
             while read_task(self.gateways, name, "2s")["state"] not in ENDED:
                 pass
             self.stopped.discard(name)
+
+
+class DefaultPool(Pool):
+    """The pool of an executor without max_workers. It grows with the cluster, and retires if a process fails."""
+
+    def __init__(self, gateways: Gateways, queue: str, start: Callable[[str], Json]) -> None:
+        super().__init__(gateways, 1, queue, start, False)
+        self.slots, self.count_at = 1, 0.0
+
+    def admit_call(self) -> bool:
+        """Also starts the first process, so that `submit` raises the error if the cluster refuses its options."""
+        if self.is_retired or len(self.queued) >= MAX_DEFAULT_SIZE < self.slots:
+            return False
+        if not self.ended_tasks:
+            self.grow(1)
+        return True
+
+    def count_slots(self) -> int:
+        self.slots, self.count_at = count_slots(self.gateways), time.monotonic() + COUNT_SECONDS
+        # The processes that have to wait show an autoscaler that more workers are needed.
+        self.size = min(2 * self.slots, MAX_DEFAULT_SIZE)
+        return self.slots
+
+    def maintain(self, calls: int) -> None:
+        """Counts only the queued tasks: other calls may be batched, or wait for a long time."""
+        if self.is_retired:
+            return None if self.queued else self.withdraw_unstarted()
+        if len(self.queued) > self.size and time.monotonic() >= self.count_at:
+            self.count_slots()
+        try:
+            super().maintain(len(self.queued))
+        except (BrokenProcessPool, Refused) as why:
+            self.retire(why)
+
+    def is_broken_by(self, ended: Json) -> bool:
+        return ended["state"] == "FAILED" and "attempt" in ended  # Otherwise it has only left the history.

@@ -1,6 +1,6 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
-"""One of the long-lived commands of an Executor with max_workers. It leases calls from the executor's private queue.
+"""One of the long-lived commands of an Executor's pool. It leases calls from the executor's private queue.
 
 A child process runs the initializer and the calls, so that a crash ends neither the lease nor the command.
 """
@@ -11,6 +11,7 @@ import atexit
 import base64
 import contextlib
 import faulthandler
+import hashlib
 import json
 import logging
 import math
@@ -34,16 +35,16 @@ from .._slot import Lease
 from .._values import Json
 from . import remote
 from .capture import start_capture
+from .packing import LARGE_BYTES
 from .transfer import fetch_checked, store_files
 from .unpacking import keep_globals, release_variables
+from .work_folder import WorkFolder
 
 log = logging.getLogger("coppice")
 
 #: The task kind of the calls in a pool's queue.
 KIND = "private-queue"
 POLL_SECONDS = 1
-#: A process that has had no call for this long reports "idle". The cluster then preempts it for any other task.
-YIELD_SECONDS = 5
 #: The attempt fails if no gateway answers within this time, so the caller learns that workers cannot reach one.
 FIRST_ANSWER_SECONDS = 10
 #: Maximum total size of the cached large values that the current call does not need.
@@ -54,6 +55,10 @@ INITIALIZE = "initialize"
 
 class Terminated(BaseException):
     """The node is stopping this command."""
+
+
+class LargeCheckpoint(remote.Unfit):
+    """A call of the default pool needs a process of its own, which can save a checkpoint of any size."""
 
 
 def raise_terminated(*_: object) -> None:
@@ -69,7 +74,7 @@ def connect(setup: dict[str, Any], home: str) -> Gateways:
     """Trusts the cluster's CA, and the certificates that the caller trusts."""
     own, trusted = task_profile(), pathlib.Path(home, "trusted.pem")
     if not own.urls:
-        raise Error("max_workers needs a gateway, but this worker knows none")
+        raise Error("a pool needs a gateway, but this worker knows none")
     certificates = setup["certificates"] + (pathlib.Path(own.credential).read_text() if own.credential else "")
     trusted.write_text(certificates)
     return Gateways(own.urls, own.token, None, math.inf, str(trusted) if certificates else None)
@@ -89,6 +94,8 @@ class CallRunner:
     def __call__(self, channel: LeaseChannel) -> Json:
         try:
             return self.initialize() if channel.lease["id"] == INITIALIZE else self.run(channel)
+        except LargeCheckpoint as why:
+            return failure(remote.LARGE_CHECKPOINT, str(why))
         except remote.Unfit as why:
             return failure(f"exit_{remote.UNFIT}", str(why))
         except Error as why:  # The store has refused a value.
@@ -117,6 +124,10 @@ class CallRunner:
 
     def run(self, channel: LeaseChannel) -> Json:
         payload = json.loads(channel.lease["spec"]["text"])
+        if self.setup["is_default"]:  # As if the call had its own process.
+            channel.too_large = LargeCheckpoint
+            os.chdir(os.path.dirname(self.home))
+            os.environ.update(COPPICE_TASK_ID=channel.lease["task"], COPPICE_ATTEMPT=str(channel.lease["attempt"]))
         self.fetch_values(payload["files"])
         order = pickle.loads(remote.read(pickle.loads(base64.b64decode(payload["order"])), str(self.values)))
         batch, function = remote.Batch(order, str(self.values)), hash(order["function"][0])
@@ -128,16 +139,29 @@ class CallRunner:
         finally:
             signal.signal(signal.SIGTERM, ignore_signal)
         file = pathlib.Path(self.home, remote.OUTPUT)
+        # A task has one tree of outputs, so the rest of the outcome must fit into its result.
+        has_printed_little = len(pickle.dumps(batch.outputs)) < remote.INLINE_BYTES - 1000
+        value, trace = batch.outcomes[0]
+        if len(value) >= LARGE_BYTES and not trace and not batch.is_shared and has_printed_little:
+            file.write_bytes(value)
+            name = hashlib.sha256(value).hexdigest()
+            batch.stored = name, len(value), self.store_output(channel, f"{remote.HOME}/{name}", file)
+            batch.outcomes = [(b"", "")]
         result, fails = batch.finish(str(file), channel.lease["attempt"], function in self.warm)
         self.warm.add(function)
         if fails:
             return failure(f"exit_{remote.RAISED}", batch.outcomes[0][1].splitlines()[-1]) | {"result": result}
         if result.startswith(remote.IN_FILE):
-            tree = store_files(self.gateways, self.product, {remote.OUTPUT: file})
-            self.gateways.ask(target("leases", channel.lease["id"], "outputs"),
-                              {"id": tree, "files": 1, "bytes": file.stat().st_size})
-            file.unlink()
+            self.store_output(channel, remote.OUTPUT, file)
         return {"outcome": "SUCCEEDED", "result": result}
+
+    def store_output(self, channel: LeaseChannel, name: str, file: pathlib.Path) -> str:
+        """Moves *file* to the store as the output of the call's task, and returns its tree."""
+        tree = store_files(self.gateways, self.product, {name: file})
+        self.gateways.ask(target("leases", channel.lease["id"], "outputs"),
+                          {"id": tree, "files": 1, "bytes": file.stat().st_size})
+        file.unlink()
+        return tree
 
     def fetch_values(self, names_by_tree: dict[str, list[str]]) -> None:
         for tree, names in names_by_tree.items():
@@ -166,7 +190,12 @@ class PoolProcess:
     def __init__(self, setup: dict[str, Any], home: str) -> None:
         self.gateways, self.channel, self.idle_seconds = connect(setup, home), CommandChannel(), setup["idle_seconds"]
         task = os.environ["COPPICE_TASK_ID"]
-        product = self.gateways.ask(target("tasks", task), needs="id", within=FIRST_ANSWER_SECONDS)["product"]
+        try:
+            product = self.gateways.ask(target("tasks", task), needs="id", within=FIRST_ANSWER_SECONDS)["product"]
+        except Error as why:
+            if setup["is_default"]:  # The calls can run without a gateway, so they must not wait for more attempts.
+                raise remote.Unfit(f"this worker reaches no gateway: {why}") from None
+            raise
         self.request = {"client": task, "kinds": [KIND], "queue": setup["queue"], "product": product,
                         "wait": f"{POLL_SECONDS}s"}
         self.key, self.active_at = uuid.uuid4().hex, 0.0
@@ -174,6 +203,7 @@ class PoolProcess:
         self.runner: Runner | None = None
         self.work = CallRunner(setup, home, product)
         self.stop_request = pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted")
+        self.folder = WorkFolder(os.path.dirname(home)) if setup["is_default"] else None
 
     def serve(self) -> int:
         signal.signal(signal.SIGTERM, raise_terminated)
@@ -190,6 +220,9 @@ class PoolProcess:
 
     def run_calls(self) -> None:
         """Leases and runs calls until this process has been idle for too long."""
+        for lease_id, end in json.loads(self.channel.load() or "{}").get("unreported", {}).items():
+            with contextlib.suppress(Error):  # The call then runs again.
+                self.gateways.ask(target("leases", lease_id, "finish"), end, within=FIRST_ANSWER_SECONDS)
         # Coppice moves a command that has a checkpoint only after its next one. So dummy checkpoints between calls keep
         # a call from being interrupted.
         self.allow_stop()
@@ -205,11 +238,15 @@ class PoolProcess:
                 self.runner.close()
                 self.runner = self.start_runner()
             elif not (lease := self.next_lease()):
-                self.report_idle(time.monotonic() - self.active_at >= YIELD_SECONDS)
+                self.report_idle(time.monotonic() - self.active_at >= remote.YIELD_SECONDS)
                 continue
             else:
                 self.report_idle(False)
                 self.run(lease, self.runner)
+                if self.folder and self.folder.has_changed():
+                    self.end_runner()  # Its globals may refer to the files.
+                    if not self.folder.reset():
+                        break  # The next process gets new copies of the inputs.
             self.active_at = time.monotonic()
 
     def end_runner(self) -> None:
@@ -221,9 +258,12 @@ class PoolProcess:
             self.is_idle = is_idle
             self.channel.progress(0, "idle" if is_idle else "running calls")
 
-    def allow_stop(self) -> None:
-        """Saves a dummy checkpoint, which tells the node that this process may be stopped."""
-        self.channel.save(uuid.uuid4().hex.encode())
+    def allow_stop(self, unreported: Json | None = None) -> None:
+        """Saves a checkpoint, which tells the node that this process may be stopped.
+
+        The next attempt reports the outcomes in *unreported*, which has them by lease.
+        """
+        self.channel.save(json.dumps({"mark": uuid.uuid4().hex, "unreported": unreported or {}}).encode())
 
     def start_runner(self) -> Runner:
         runner = Runner(self.work)
@@ -263,11 +303,14 @@ class PoolProcess:
         """Ends the current call when this command is stopped, so that nobody waits for its lease to expire."""
         end = held.latest.get("finish", {})
         if end.get("outcome") != "SUCCEEDED":  # The signal may have made the call fail.
-            end = failure("process_stopped", "its process was stopped")
+            end = (failure("node_stopped", "its process was stopped by its node") if self.stop_request.exists()
+                   else failure("process_stopped", "its process was stopped"))
         if "finish" not in held.latest:
             runner.close()
-        with contextlib.suppress(Error):
-            self.gateways.ask(target("leases", held.id, "finish"), end, within=2)
+        try:
+            self.gateways.ask(target("leases", held.id, "finish"), end, within=min(held.report_seconds, 2))
+        except Error:
+            self.allow_stop({held.id: end})
 
     def follow(self, held: Lease) -> None:
         """Serves a lease until it ends. Adds the crash report to the error if a signal killed the call."""
@@ -276,5 +319,10 @@ class PoolProcess:
             error = held.latest.get("finish", {}).get("error", {})
             if error.get("code", "").startswith("signal_") and "\n" not in error["message"]:
                 error["message"] += "\n\n" + self.work.crash_file.read_text()[:3000]
+            # The only gateway may have stopped with this node, which must then end before the lease does.
+            if self.stop_request.exists():
+                held.report_seconds = 1
             if not held.act():
                 return
+            if "finish" in held.latest and self.stop_request.exists():
+                self.allow_stop({held.id: held.latest["finish"]})

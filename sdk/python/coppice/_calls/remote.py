@@ -39,6 +39,10 @@ SHARED_SECONDS, SHARED_BYTES = 10, 8 << 20
 INLINE_BYTES = 11_000
 #: Prefix of a task result that is only the hash of the file OUTPUT, which has the real outcomes.
 IN_FILE = "#"
+#: A pool process that has had no call for this long reports "idle". The cluster then preempts it for any other task.
+YIELD_SECONDS = 5
+#: The error code of a call that must leave the default pool.
+LARGE_CHECKPOINT = "large_checkpoint"
 
 
 class Unfit(Exception):
@@ -144,6 +148,8 @@ class Batch:
         #: The duration of each call, without the time for imports.
         self.seconds: list[float] = []
         self.began = time.monotonic()
+        #: The name, size and tree of the only result, if it is a separate file, and so not in *outcomes*.
+        self.stored: tuple[str, int, str] | None = None
 
     def run(self, report: Callable[[float], object]) -> None:
         """Runs the calls. *report* gets the percentage done, from which the caller learns which call has crashed."""
@@ -179,7 +185,8 @@ class Batch:
     def finish(self, file: str, attempt: int, is_warm: bool = False) -> tuple[str, bool]:
         """Returns the result of the task, and whether the attempt must fail. Large outcomes go to *file*."""
         timed = self.seconds[1:] or self.seconds
-        more = {"outputs": self.outputs if any(self.outputs) else [], "is_cold": len(self.seconds) == 1 and not is_warm}
+        more = {"outputs": self.outputs if any(self.outputs) else [], "is_cold": len(self.seconds) == 1 and not is_warm,
+                "stored": self.stored}
         data = pickle.dumps((self.outcomes, sum(timed) / len(timed), time.monotonic() - self.began - sum(self.seconds),
                              more))
         is_inline = len(data) <= INLINE_BYTES

@@ -20,8 +20,8 @@ from .._task import Task
 from .._values import AnyPath, Json, seconds
 from . import remote
 from .call import Call
-from .packing import Blob, Part
-from .pool import Pool
+from .packing import LargeValue, Part
+from .pool import DefaultPool, Pool
 from .series import Series
 from .template import Template, encode_order, short_hash
 
@@ -35,7 +35,7 @@ PARTS = "COPPICE_CALL_PARTS"
 
 #: The error codes of crashes. They are final for a batch of calls, where another attempt would only crash again.
 CRASHES = [f"signal_{x}" for x in (4, 6, 7, 8, 11)]
-#: With max_workers, these fields are about each call, and the others about the processes.
+#: In a pool, these fields are about each call, and the others about the processes.
 CALL_FIELDS = "retry", "keep", "notify", "pools", "delay", "notBefore", "after", "afterAny", "afterFailure", "paused"
 #: How long the processes of a pool may take to exit, unless the executor has a stop_timeout.
 STOP_TIMEOUT = "60s"
@@ -67,28 +67,34 @@ class Sender:
         self.key, self.random_key, self.shows_output = template.key, uuid.uuid4().hex, shows_output
         self.pool: Pool | None = None
 
-    def use_pool(self, size: int, idle_seconds: float, initializer: list[Part], marks: Json) -> None:
-        """Creates the pool. *marks* identify the initializer. With a key, the same options give the same queue."""
+    def use_pool(self, size: int | None, idle_seconds: float, initializer: list[Part], marks: Json) -> None:
+        """Creates the pool; without a *size*, the default pool.
+
+        *marks* identify the initializer. With a key, the same options give the same queue.
+        """
         def process(key: str) -> Json:
             order = {"queue": queue, "idle_seconds": idle_seconds, "initializer": initializer,
-                     "stop_seconds": seconds(stop_timeout),
+                     "stop_seconds": seconds(stop_timeout), "is_default": not size,
                      "log_levels": log_levels() if self.shows_output else None,
                      "certificates": certificates_in(self.gateways.ca)}
-            spec = self.template.command(order, {x for x in initializer if isinstance(x, Blob)})
+            spec = self.template.command(order, {x for x in initializer if isinstance(x, LargeValue)})
             spec = {name: x for name, x in spec.items() if name not in CALL_FIELDS}
             spec["timeouts"] = {name: x for name, x in spec.get("timeouts", {}).items() if name == "noAnswer"}
             spec["timeouts"]["stop"] = stop_timeout
-            spec["retry"] = {"attempts": 10, "backoff": "0.100s", "maxBackoff": "2s",
+            spec["retry"] = {"attempts": 10 if size else 4, "backoff": "0.100s", "maxBackoff": "2s",
                              "finalErrors": [f"exit_{remote.UNFIT}", "cannot_start"]}
             spec["exec"].setdefault("preemptible", True)
             del spec["exec"]["files"]["outputs"]
             return spec | {"name": pool.name, "idempotencyKey": key}
 
+        def start(key: str) -> Json:
+            return self.submit(functools.partial(process, key))
+
         stop_timeout = self.template.given.get("timeouts", {}).get("stop", STOP_TIMEOUT)
         same = self.key, self.template.basis, self.template.options, sorted(marks.items())
         queue = short_hash(same) if self.key else self.random_key
-        self.pool = pool = Pool(self.gateways, size, queue, lambda key: self.submit(functools.partial(process, key)),
-                                bool(self.key))
+        self.pool = pool = (Pool(self.gateways, size, queue, start, bool(self.key)) if size
+                            else DefaultPool(self.gateways, queue, start))
 
     def marks_of(self, series: Series, calls: list[Call]) -> Json:
         """Returns the hashes that identify the calls and their options, to be stored with the task."""
@@ -100,21 +106,22 @@ class Sender:
             out[PARTS] = json.dumps(own | self.template.marks | series.marks, sort_keys=True)
         return out
 
-    def spec_of(self, series: Series, calls: list[Call]) -> Json:
+    def spec_of(self, series: Series, calls: list[Call], pool: Pool | None) -> Json:
         order = {"function": calls[0].function, "calls": [x.arguments for x in calls], "futures": calls[0].results,
                  "retries": self.template.retries, "log_levels": log_levels() if self.shows_output else None}
         blobs, marks = {y for x in calls for y in x.blobs()}, self.marks_of(series, calls)
-        if self.pool:
-            spec = self.queued_spec(self.pool.queue, order, blobs, marks)
+        if pool:
+            spec = self.queued_spec(pool.queue, order, blobs, marks)
         else:
             spec = self.template.command(order, blobs)
             spec["exec"].setdefault("env", {}).update(marks)
         spec["retry"]["finalErrors"] += CRASHES if len(calls) > 1 else []
+        spec["retry"]["finalErrors"] += [remote.LARGE_CHECKPOINT] if isinstance(pool, DefaultPool) else []
         spec.setdefault("name", f"{series.name} #{calls[0].position}" + f"-{calls[-1].position}" * (len(calls) > 1))
         spec["idempotencyKey"] = f"{self.key or self.random_key}/{calls[0].position}{calls[0].key_suffix}"
         return spec
 
-    def queued_spec(self, queue: str, order: Json, blobs: set[Blob], marks: Json) -> Json:
+    def queued_spec(self, queue: str, order: Json, blobs: set[LargeValue], marks: Json) -> Json:
         """Returns the spec of a task that waits in a pool's private queue."""
         given = self.template.given
         spec = {x: copy.deepcopy(given[x]) for x in (*CALL_FIELDS, "product", "priority", "name") if x in given}
@@ -135,14 +142,19 @@ class Sender:
 
     def send(self, series: Series, calls: list[Call]) -> tuple[Task, list[Call]]:
         """Submits *calls*, and returns the task and its calls. An earlier program's task may have more or fewer."""
+        pool = self.pool if self.pool and self.pool.admit_call() else None
         try:
-            answer = self.submit(lambda: self.spec_of(series, calls))
+            answer = self.submit(lambda: self.spec_of(series, calls, pool))
         except Refused as why:
             if why.code != "conflict" or not (known := re.search(r"(\d+\.\d+\.\d+) with another spec", str(why))):
                 raise
             answer = {"id": known[1], "duplicate": True}
         task = self.client.task(answer["id"])
-        return self.attach(series, calls[0], task) if answer.get("duplicate") else (task, calls)
+        if answer.get("duplicate"):
+            return self.attach(series, calls[0], task)
+        if pool:
+            pool.queued.add(task.id)
+        return task, calls
 
     def attach(self, series: Series, first: Call, task: Task) -> tuple[Task, list[Call]]:
         """Checks that an existing task is for the same calls, and returns it with those calls."""
@@ -163,6 +175,8 @@ class Sender:
                 first.key_suffix += "c"
                 return self.send(series, calls)
             task.retry()  # It keeps its checkpoint.
+        if self.pool and queue == self.pool.queue:
+            self.pool.queued.add(task.id)
         for x in calls:
             x.is_old = bool(self.key) and info["state"] == "SUCCEEDED"
         return task, calls

@@ -7,7 +7,6 @@ import math
 import time
 
 from .call import Call
-from .packing import Blob
 from .remote import SHARED_BYTES
 
 #: Target duration of a batch of calls. A call that takes half of this or more gets a separate task.
@@ -118,7 +117,7 @@ def within_bytes(calls: list[Call]) -> int:
     """Returns how many of the leading calls fit in MAX_ARGUMENT_BYTES. The first always fits."""
     seen, total = set(map(id, calls[0].parts())), 0
     for count, call in enumerate(calls):
-        total += sum(x.size if isinstance(x, Blob) else len(x) for x in call.parts() if id(x) not in seen)
+        total += sum(len(x) if isinstance(x, bytes) else x.size for x in call.parts() if id(x) not in seen)
         seen.update(map(id, call.parts()))
         if total > MAX_ARGUMENT_BYTES:
             return count

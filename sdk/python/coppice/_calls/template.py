@@ -22,11 +22,13 @@ from .._options import command_spec
 from .._upload import product_of, store_inputs
 from .._values import Json
 from . import remote
-from .packing import Blob, part_of
-from .transfer import store_files
+from .packing import Blob, LargeValue, part_of
+from .transfer import StoredResult, store_files
 
 #: The major and minor version of this Python.
 VERSION = "{}.{}".format(*sys.version_info)
+#: A task can have 64 inputs, of which this package takes one, and the blobs up to nine.
+FREE_INPUTS = 54
 
 
 def short_hash(x: object) -> str:
@@ -49,7 +51,7 @@ def is_for_pip(setup: Json) -> bool:
                 else file.suffix in (".txt", ".in") or file.match("requirements*.lock"))
 
 
-def encode_order(order: Json, blobs: set[Blob]) -> str:
+def encode_order(order: Json, blobs: set[LargeValue]) -> str:
     """Returns an order for `remote`. If it is large, it is added to *blobs*, and the text only names it."""
     part = part_of(pickle.dumps(order))
     if isinstance(part, Blob):
@@ -108,19 +110,28 @@ class Template:
         named = {f"{remote.HOME}/{name}": x for name, x in files.items()}
         return {"path": remote.HOME, "tree": store_files(self.gateways, product_of(self.given), named)}
 
-    def store_blobs(self, blobs: set[Blob]) -> dict[tuple[str, ...], Json]:
+    def usable_results(self, results: list[StoredResult]) -> list[StoredResult]:
+        """Returns those *results* that one call can read from the store."""
+        own = self.gateways.urls[0], self.gateways.token, self.given["product"]
+        usable = [x for x in results if (x.gateways.urls[0], x.gateways.token, x.product) == own]
+        return usable[:max(FREE_INPUTS - len(self.given["exec"]["files"].get("inputs", [])), 0)]
+
+    def store_blobs(self, blobs: set[LargeValue]) -> dict[tuple[str, ...], Json]:
         """Uploads *blobs*, and returns the inputs, keyed by the names of the blobs in each.
 
         Each of the eight largest is a separate input, so that it is read only once.
         """
-        ordered, out = sorted(blobs, key=lambda x: (-x.size, x.name)), {}
-        for some in filter(None, [*([x] for x in ordered[:8]), ordered[8:]]):
+        ordered = sorted(blobs, key=lambda x: (-x.size, x.name))
+        out: dict[tuple[str, ...], Json] = {(x.name,): {"path": remote.HOME, "tree": x.tree}
+                                            for x in ordered if isinstance(x, StoredResult)}
+        local = [x for x in ordered if isinstance(x, Blob) and (x.name,) not in out]
+        for some in filter(None, [*([x] for x in local[:8]), local[8:]]):
             if (names := tuple(x.name for x in some)) not in self.stored:
                 self.stored[names] = self.store({x.name: x.path for x in some})
             out[names] = self.stored[names]
         return out
 
-    def command(self, order: Json, blobs: set[Blob]) -> Json:
+    def command(self, order: Json, blobs: set[LargeValue]) -> Json:
         """Returns the spec of a command that carries out *order*."""
         spec, blobs = copy.deepcopy(self.spec), set(blobs)
         spec["exec"]["stdin"] = encode_order(order, blobs)

@@ -16,22 +16,17 @@ import time
 from concurrent.futures import BrokenExecutor
 
 from .._errors import Error, Refused, TaskFailed, Unavailable
-from .._gateways import Gateways, target
+from .._gateways import target
 from .._task import ENDED, Task
 from .._values import Json
 from . import remote
-from .call import Call, RemoteTraceback
-from .pool import cancel_tasks, get_task_summaries, read_task
+from .call import Call, Future, RemoteTraceback
+from .pool import cancel_tasks, count_slots, get_task_summaries, read_task
 from .sender import Sender
 from .series import Series
-from .transfer import fetch_checked
+from .transfer import StoredResult, fetch_checked
 
 log = logging.getLogger("coppice")
-
-
-def count_slots(gateways: Gateways) -> int:
-    nodes = gateways.ask(target("nodes"), needs="nodes")["nodes"]
-    return max(sum(int(x.get("slots", 0)) for x in nodes if x.get("state") == "healthy"), 1)
 
 
 class Tracker:
@@ -43,6 +38,8 @@ class Tracker:
         self.lock = threading.RLock()
         self.waiting: dict[Series, None] = {}
         self.open: dict[str, tuple[Series, list[Call]]] = {}
+        #: The tasks that were cancelled to take their calls out of a retired pool.
+        self.recalled: set[str] = set()
         self.is_idle, self.wakeup = threading.Event(), threading.Event()
         self.is_idle.set()
         self.is_offline = self.is_shut = False
@@ -53,7 +50,10 @@ class Tracker:
         with self.lock:
             for call in series.unsent.values():
                 for awaited in call.awaited:
-                    awaited.add_done_callback(lambda _: self.wakeup.set())
+                    if isinstance(awaited, Future):
+                        awaited._pass_on(self.wakeup.set)
+                    else:
+                        awaited.add_done_callback(lambda _: self.wakeup.set())
             try:
                 for position in sorted(series.probes):
                     if not self.is_offline and not series.unsent[position].awaited:
@@ -137,8 +137,9 @@ class Tracker:
                 self.follow(info)
             for series in list(self.waiting):
                 self.send_all(series)
-            if self.pool and not self.open and not any(x.unsent for x in list(self.waiting)):
-                self.pool.withdraw_unstarted()
+            with self.lock:  # A process that is cancelled while it starts must find no call.
+                if self.pool and not self.open and not any(x.unsent for x in self.waiting):
+                    self.pool.withdraw_unstarted()
             self.is_offline = False
         except Unavailable as why:
             self.is_offline = True
@@ -152,6 +153,8 @@ class Tracker:
             calls += [x for _, some in self.open.values() for x in some]
             names, self.waiting, self.open = list(self.open), {}, {}
             self.broken = why if isinstance(why, BrokenExecutor) else self.broken
+            if self.pool:
+                self.pool.queued.clear()
         if self.broken:
             with contextlib.suppress(Error):
                 cancel_tasks(self.gateways, names)
@@ -162,7 +165,7 @@ class Tracker:
     @functools.cached_property
     def slots(self) -> int:
         """Returns how many tasks can run at once: the size of the pool, or the slots of the cluster."""
-        return self.pool.size if self.pool else count_slots(self.gateways)
+        return self.pool.count_slots() if self.pool else count_slots(self.gateways)
 
     def send_all(self, series: Series) -> None:
         if not series.unsent:
@@ -179,7 +182,7 @@ class Tracker:
 
     def send_if_ready(self, series: Series, position: int, size: int) -> None:
         """Sends a task that begins with the call at `position`, once the futures in its arguments are done."""
-        if not (first := series.unsent.get(position)) or not first.resolve():
+        if not (first := series.unsent.get(position)) or not first.resolve(self.sender.template.usable_results):
             return
         try:
             with self.lock:
@@ -207,10 +210,15 @@ class Tracker:
             series.timing.note_start()
             for x in calls:
                 x.future._begin()
+        if info["state"] == "WAITING" and self.pool and self.pool.is_retired and info["id"] in self.pool.queued:
+            self.recall(Task(self.gateways, info["id"]))
         if info["state"] not in ENDED:
             return
         try:
-            self.deliver(series, calls, self.outcomes_of(info))
+            if info["id"] in self.recalled:
+                calls[0].key_suffix += "p"
+            else:
+                self.deliver(series, calls, self.outcomes_of(info))
         except TaskFailed as why:
             self.handle_failure(series, calls, why)
         except (Refused, EOFError, ValueError, pickle.PickleError) as why:
@@ -223,25 +231,51 @@ class Tracker:
             series.unsent |= {x.position: x for x in calls if not x.future.done()}
             self.waiting[series] = None
             del self.open[info["id"]]
-        if self.pool:
-            self.pool.ended_tasks += 1
+            self.recalled.discard(info["id"])
+            if self.pool:
+                self.pool.queued.discard(info["id"])
+                self.pool.ended_tasks += 1
         self.wakeup.set()
+
+    def recall(self, task: Task) -> None:
+        """Cancels a queued task, so that its calls are sent again, unless a remaining process has just leased it."""
+        try:
+            task.pause()
+        except Refused as why:
+            if why.code != "conflict":  # It has ended.
+                raise
+        if task.info()["state"] == "WAITING":
+            self.recalled.add(task.id)
+            task.cancel()
+            self.wakeup.set()
 
     def deliver(self, series: Series, calls: list[Call], data: bytes) -> None:
         """Passes the pickled outcomes of a task to the futures of its calls."""
         outcomes, seconds, start_seconds, more = (*pickle.loads(data), {})[:4]  # Version 0.10 stored three values.
-        series.timing.measure(calls[0], seconds, start_seconds, len(data) / len(outcomes), more.get("is_cold", False))
+        size, stored = len(data) / len(outcomes), None
+        if more.get("stored"):
+            stored = StoredResult(self.gateways, self.sender.template.given["product"], *more["stored"])
+            if calls[0].future._is_wanted():
+                stored.download()  # If this has to be repeated, the output must not appear twice.
+        series.timing.measure(calls[0], seconds, start_seconds, stored.size if stored else size,
+                              more.get("is_cold", False))
         if (text := "".join(more.get("outputs", ()))) and self.sender.shows_output:
             with contextlib.suppress(OSError, ValueError):
                 print(text, end="" if text.endswith("\n") else "\n", file=sys.stderr, flush=True)
         for x, (value, trace) in zip(calls, outcomes):
             if trace and x.is_old:
                 series.repeat_alone(x)
+            elif stored:
+                x.future._end_stored(stored)
             else:
                 x.future._end(value, trace)
 
     def handle_failure(self, series: Series, calls: list[Call], why: TaskFailed) -> None:
         info = why.args[0]
+        if self.pool and why.code == remote.LARGE_CHECKPOINT:
+            self.pool.retire("a checkpoint has more than 1 MiB")
+            calls[0].key_suffix += "p"
+            return
         if len(calls) > 1 and why.state == "FAILED" and why.code != f"exit_{remote.UNFIT}":
             # The call that was running gets a task of its own, and the others are sent again.
             done = round(info.get("progress", {}).get("percent", 0) * len(calls) / 100)

@@ -5,15 +5,19 @@
 from __future__ import annotations
 
 import hashlib
+import io
 import os
+import time
 from collections.abc import Mapping
 from pathlib import Path, PurePosixPath
 from typing import IO
 
 from .._errors import Unavailable
-from .._gateways import Gateways
+from .._gateways import Gateways, target
 from .._scan import Found
 from .._upload import Input, send_chunks
+from .packing import LargeValue
+from .remote import HOME
 
 
 def store_files(gateways: Gateways, product: str, files: Mapping[str, str | Path]) -> str:
@@ -33,3 +37,20 @@ def fetch_checked(gateways: Gateways, path: str, sink: IO[bytes], sha256: str) -
         if digest.hexdigest() != sha256:
             raise Unavailable("a file has arrived with other content")
     gateways.fetch(path, sink, check=check)
+
+
+class StoredResult(LargeValue):
+    """A result that a pool's process has stored as the output of its call. *tree* can be an input of another call."""
+
+    def __init__(self, gateways: Gateways, product: str, name: str, size: int, tree: str) -> None:
+        super().__init__(name, size)
+        self.gateways, self.product, self.tree = gateways, product, tree
+        self.found_at = time.monotonic()
+        self.data: bytes | None = None
+
+    def download(self) -> bytes:
+        if self.data is None:
+            path = target("inputs", self.tree, "content", path=f"{HOME}/{self.name}")
+            fetch_checked(self.gateways, path, sink := io.BytesIO(), self.name)
+            self.data = sink.getvalue()
+        return self.data

@@ -76,6 +76,9 @@ def restore_class(kind: type, packed: tuple[Any, Any, dict[str, bytes]]) -> None
 def complete_class(kind: type, packed: tuple[Any, Any]) -> None:
     """Restores the class of a result. It keeps all attributes that it already has in this process."""
     restore, (attributes, more) = packed
+    if future_results:  # A result has come straight from another call, and this call may return the class.
+        classes[id(kind)] = kind
+        sent_attributes.setdefault(id(kind), dict(attributes))
     restore(kind, ({name: x for name, x in attributes.items() if name not in vars(kind)}, more))
 
 
