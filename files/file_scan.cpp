@@ -5,8 +5,10 @@
 
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
+#include "runtime/os/folder_walk.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <fcntl.h>
 #include <glob.h>
 
 #include <algorithm>
@@ -14,6 +16,7 @@
 #include <cerrno>
 #include <cstring>
 #include <iterator>
+#include <ranges>
 #include <system_error>
 #include <utility>
 
@@ -88,7 +91,7 @@ public:
 
   result<file_scan> run() {
     for (auto& x : sources_)
-      COPPICE_TRY(add(x, rules_.follows));
+      COPPICE_TRY(add(x, rules_.follows, AT_FDCWD, x.from.c_str()));
     while (!folders_.empty()) {
       auto next = std::move(folders_.back());
       folders_.pop_back();
@@ -97,7 +100,16 @@ public:
     auto path = [](auto& x) -> auto& {
       return x.entry.path();
     };
-    std::ranges::stable_sort(out_.files, {}, path);
+    // Sort pointers, because moving an entry costs much more.
+    auto order = out_.files | std::views::transform([](auto& x) { return &x; })
+                 | std::ranges::to<std::vector>();
+    std::ranges::stable_sort(
+      order, {}, [&](auto* x) -> auto& { return path(*x); });
+    std::vector<scanned_file> sorted;
+    sorted.reserve(order.size());
+    for (auto* x : order)
+      sorted.push_back(std::move(*x));
+    out_.files = std::move(sorted);
     auto clash = std::ranges::adjacent_find(out_.files, [](auto& x, auto& y) {
       return x.entry.path() == y.entry.path() && x.stamp.inode != y.stamp.inode
              && x.entry.kind() != proto::FileEntry::LINK
@@ -139,16 +151,18 @@ private:
   }
 
   result<> add_contents(const file_source& x) {
-    std::error_code err;
-    for (fs::directory_iterator i{x.from, err}, end; !err && i != end;
-         i.increment(err)) {
-      auto name = join_paths(x.name, i->path().filename().string());
-      COPPICE_TRY(add({i->path(), std::move(name), true}, false));
-    }
-    return err ? result<>{unreadable_source_error(x, err.value())} : ok();
+    auto above = (x.from / "").string();
+    folder_listing list{AT_FDCWD, x.from.c_str()};
+    while (auto* name = list.next())
+      COPPICE_TRY(add({above + name, join_paths(x.name, name), true}, false,
+                      list.fd(), name));
+    return list.failure() == 0
+             ? ok()
+             : result<>{unreadable_source_error(x, list.failure())};
   }
 
-  result<> add(const file_source& x, bool follows) {
+  /// @param path The path of *x* relative to the open folder *dir*.
+  result<> add(file_source x, bool follows, int dir, const char* path) {
     if (x.is_match && is_excluded_by_rules(rules_, x.name)) {
       out_.excluded.push_back(x.name);
       auto means_folder
@@ -163,7 +177,7 @@ private:
       return ok();
     }
     struct stat info {};
-    if ((follows ? ::stat : ::lstat)(x.from.c_str(), &info) != 0)
+    if (::fstatat(dir, path, &info, follows ? 0 : AT_SYMLINK_NOFOLLOW) != 0)
       return follows && x.is_match && (errno == ENOENT || errno == ELOOP)
                ? leave_out(x, std::strerror(errno))
                : unreadable_source_error(x, errno);
@@ -192,7 +206,7 @@ private:
     }
     if (!x.name.empty())
       out_.files.push_back(
-        {std::move(entry), x.from,
+        {std::move(entry), std::move(x.from),
          stamp_of(info, rules_.with_ctime && S_ISREG(info.st_mode))});
     return ok();
   }

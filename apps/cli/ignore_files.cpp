@@ -29,12 +29,27 @@ result<> read_ignore_file(const std::filesystem::path& file,
   return ok();
 }
 
+namespace {
+
+/// Returns the folder above *x* that has this name.
+file_source folder_named(file_source x, std::string_view name) {
+  while (x.name.size() > name.size())
+    x = source_above(x);
+  return x;
+}
+
+} // namespace
+
 std::optional<bool> ignore_files::decide(const file_source& x, bool is_folder) {
-  for (auto folder = x; !folder.name.empty();) {
-    folder = source_above(folder);
-    auto below = std::string_view{x.name}.substr(
-      folder.name.empty() ? 0 : folder.name.size() + 1);
-    if (auto decision = rules_in(folder).judge(below, is_folder))
+  for (std::string_view above = x.name; !above.empty();) {
+    auto slash = above.rfind('/');
+    above = above.substr(0, slash == above.npos ? 0 : slash);
+    // Most folders are known, and paths are slow to take apart.
+    auto known = by_folder_.find(above);
+    auto& rules = known != by_folder_.end() ? known->second
+                                            : rules_in(folder_named(x, above));
+    if (auto decision
+        = rules.judge(std::string_view{x.name}.substr(slash + 1), is_folder))
       return decision;
   }
   for (auto i = others_.rbegin(); i != others_.rend(); ++i)

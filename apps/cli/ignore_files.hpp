@@ -45,7 +45,7 @@ private:
   const char* name_;
   std::filesystem::path base_;
   std::vector<const ignore_rules*> others_;
-  std::map<std::string, ignore_rules> by_folder_;
+  std::map<std::string, ignore_rules, std::less<>> by_folder_;
   std::set<std::string> folders_with_file_;
   /// The first error in reading an ignore file, if any.
   result<> okay_ = ok();

@@ -7,7 +7,6 @@
 #include "runtime/files/file_paths.hpp"
 #include "runtime/os/folder_walk.hpp"
 
-#include <dirent.h>
 #include <fcntl.h>
 #include <sys/mman.h>
 #include <sys/xattr.h>
@@ -138,24 +137,19 @@ bool input_copy::check(target_folder& in, const std::string& path,
 
 bool input_copy::sweep(target_folder& in, const std::string& path) {
   auto dir = in.enter(path);
-  const std::unique_ptr<DIR, int (*)(DIR*)> list{
-    dir ? ::fdopendir(::openat(dir.value(), ".", O_DIRECTORY | O_CLOEXEC))
-        : nullptr,
-    ::closedir};
-  if (!list)
+  if (!dir)
     return false;
-  // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this list.
-  for (dirent* x = nullptr;
-       errno = 0, (x = ::readdir(list.get())) != nullptr;) {
-    const std::string name = x->d_name;
-    if (name == "." || name == ".." || placed_.contains(join_paths(path, name))
+  folder_listing list{dir.value(), "."};
+  while (auto* found = list.next()) {
+    const std::string name = found;
+    if (placed_.contains(join_paths(path, name))
         || ::unlinkat(dir.value(), name.c_str(), 0) == 0)
       continue;
     remove_folder("/proc/self/fd/" + std::to_string(dir.value()) + '/' + name);
     if (struct stat info{}; stat_without_following(dir.value(), name, info))
       return false;
   }
-  return errno == 0 && ::futimens(dir.value(), nullptr) == 0;
+  return list.failure() == 0 && ::futimens(dir.value(), nullptr) == 0;
 }
 
 manifest input_copy::missing() const {

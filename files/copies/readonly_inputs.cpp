@@ -68,15 +68,23 @@ struct readonly_copy_info {
     : outermost(read_texts(copy.parent_path() / info_file)) {
     if (outermost.size() < 2)
       return;
-    is_unchanged = outermost[0] == digest_stamps(copy);
+    digest = outermost[0];
     std::istringstream{outermost[1]} >> bytes;
     outermost.erase(outermost.begin(), outermost.begin() + 2);
   }
 
-  bool is_unchanged = false;
+  /// Empty if the info is missing.
+  std::string digest;
   uint64_t bytes = 0;
   std::vector<std::string> outermost;
 };
+
+/// Returns whether *copy* still has the *digest* with which it was made.
+bool has_digest(const attempt_context& at, const fs::path& copy,
+                const std::string& digest) {
+  auto walk = [&] { return digest_stamps(copy); };
+  return digest == (at.disk ? at.disk->checks.walk(copy, walk) : walk());
+}
 
 /// Returns the length of the shortest parent folder of *path* that satisfies
 /// *test*; `npos` if none does.
@@ -155,7 +163,11 @@ obtain_copy(const file_access& how, const attempt_context& at,
   order.is_requested_since = [](int64_t) { return true; };
   for (auto tries = 0; tries < 2; ++tries) {
     auto copy = COPPICE_TRY(how.readonly_inputs->obtain(order));
-    if (readonly_copy_info info{copy}; info.is_unchanged)
+    // A recent walk is enough, because each success is checked again.
+    if (readonly_copy_info info{copy};
+        !info.digest.empty()
+        && ((at.disk && at.disk->checks.recent(copy) == info.digest)
+            || has_digest(at, copy, info.digest)))
       return std::pair{copy, std::move(info)};
     how.readonly_inputs->discard(copy);
   }
@@ -247,7 +259,8 @@ result<> check_readonly_inputs(const attempt_context& at) {
   if (at.readonly_home.empty())
     return ok();
   auto is_unchanged = [&](const fs::path& copy) {
-    return is_copy_of_worker(at, copy) && readonly_copy_info{copy}.is_unchanged;
+    return is_copy_of_worker(at, copy)
+           && has_digest(at, copy, readonly_copy_info{copy}.digest);
   };
   if (std::ranges::all_of(readonly_copies_of(at.folder), is_unchanged))
     return ok();

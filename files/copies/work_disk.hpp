@@ -4,6 +4,7 @@
 #pragma once
 
 #include "files/chunk_cache.hpp"
+#include "files/copies/copy_checks.hpp"
 #include "files/copies/spare_inputs.hpp"
 #include "files/environments/environment_shelf.hpp"
 
@@ -61,6 +62,8 @@ public:
   }
 
   spare_inputs spares;
+
+  copy_checks checks;
 
 private:
   /// Returns the smallest size that a waiting attempt needs; 0 if none waits.

@@ -50,8 +50,8 @@ result<> write_inventory(const fs::path& folder) {
   std::map<std::string, std::string> names;
   // The user who built it may have put a link in its place.
   if (std::error_code ignored; !fs::is_symlink(folder, ignored))
-    for_each_below(folder, [&](const fs::path& path, auto&, int) {
-      auto inner = '.' + path.native().substr(folder.native().size());
+    for_each_below(folder, [&](const std::string& path, auto&, int) {
+      auto inner = '.' + path.substr(folder.native().size());
       auto slash = inner.rfind('/');
       // Python writes these again.
       if (inner.find("/__pycache__") == inner.npos)

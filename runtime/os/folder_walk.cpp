@@ -5,9 +5,60 @@
 
 #include "runtime/os/log.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
+#include <cerrno>
+#include <string_view>
+#include <utility>
+
 namespace coppice {
+
+folder_listing::folder_listing(int above, const char* path, int flags) {
+  auto fd = ::openat(above, path, O_DIRECTORY | O_CLOEXEC | flags);
+  list_.reset(fd < 0 ? nullptr : ::fdopendir(fd));
+  failure_ = list_ ? 0 : errno;
+  if (!list_ && fd >= 0)
+    ::close(fd);
+}
+
+const char* folder_listing::next() {
+  while (failure_ == 0) {
+    errno = 0;
+    // NOLINTNEXTLINE(concurrency-mt-unsafe): no other thread has this list.
+    auto* x = ::readdir(list_.get());
+    if (!x) {
+      failure_ = errno;
+      break;
+    }
+    if (const std::string_view name = x->d_name; name != "." && name != "..")
+      return x->d_name;
+  }
+  return nullptr;
+}
+
+void for_each_below(
+  const std::filesystem::path& folder,
+  const std::function<void(const std::string&, const struct stat&, int)>& f) {
+  auto path = (folder / "").string();
+  // The open folders, each with the length of its path.
+  std::vector<std::pair<folder_listing, size_t>> open;
+  open.emplace_back(folder_listing{AT_FDCWD, folder.c_str()}, path.size());
+  while (!open.empty()) {
+    auto& [list, length] = open.back();
+    auto* name = list.next();
+    struct stat info {};
+    if (!name) {
+      open.pop_back();
+    } else if (::fstatat(list.fd(), name, &info, AT_SYMLINK_NOFOLLOW) == 0) {
+      path.replace(length, path.npos, name);
+      f(path, info, static_cast<int>(open.size()) - 1);
+      if (S_ISDIR(info.st_mode))
+        open.emplace_back(folder_listing{list.fd(), name, O_NOFOLLOW},
+                          (path += '/').size());
+    }
+  }
+}
 
 std::vector<std::filesystem::path>
 entries_of(const std::filesystem::path& dir) {

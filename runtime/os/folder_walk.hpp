@@ -3,29 +3,51 @@
 
 #pragma once
 
+#include <dirent.h>
 #include <sys/stat.h>
 
 #include <filesystem>
+#include <functional>
+#include <memory>
+#include <string>
 #include <vector>
 
 namespace coppice {
+
+/// Reads the names in a folder. It is several times cheaper than the iterators
+/// of `std::filesystem`, which split the whole path of each entry.
+class folder_listing {
+public:
+  /// Opens *path*, which may be relative to the open folder *above*.
+  /// @param flags Further flags of `openat`.
+  folder_listing(int above, const char* path, int flags = 0);
+
+  /// Returns the next name other than "." and ".."; null at the end.
+  const char* next();
+
+  /// Returns the `errno` of a failure to open or read the folder, or else 0.
+  int failure() const {
+    return failure_;
+  }
+
+  /// @pre `next` has returned a name.
+  int fd() const {
+    return ::dirfd(list_.get());
+  }
+
+private:
+  std::unique_ptr<DIR, int (*)(DIR*)> list_{nullptr, ::closedir};
+  int failure_ = 0;
+};
 
 /// Lists a folder, as far as it can be read.
 std::vector<std::filesystem::path> entries_of(const std::filesystem::path& dir);
 
 /// Calls *f* with the path, `stat` and depth of each entry below *folder*,
 /// parents first. Does not follow symbolic links.
-template <class F>
-void for_each_below(const std::filesystem::path& folder, F f) {
-  namespace fs = std::filesystem;
-  std::error_code err;
-  for (fs::recursive_directory_iterator
-         i{folder, fs::directory_options::skip_permission_denied, err},
-       end;
-       !err && i != end; i.increment(err))
-    if (struct stat info{}; ::lstat(i->path().c_str(), &info) == 0)
-      f(i->path(), info, i.depth());
-}
+void for_each_below(
+  const std::filesystem::path& folder,
+  const std::function<void(const std::string&, const struct stat&, int)>& f);
 
 /// Removes a folder with all that is in it, even what a command has made
 /// read-only. Logs a failure.

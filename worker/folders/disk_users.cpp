@@ -102,7 +102,7 @@ attempt_size measure_attempt(const fs::path& folder,
                              const active_folders::entry& x, dev_t device) {
   attempt_size out{x.user, x.launch_id};
   std::map<ino_t, nlink_t> links_seen;
-  auto add = [&](const fs::path&, const struct stat& info, int) {
+  auto add = [&](const std::string&, const struct stat& info, int) {
     if (info.st_dev == device
         && (S_ISDIR(info.st_mode) || info.st_nlink == 1
             || ++links_seen[info.st_ino] == info.st_nlink))

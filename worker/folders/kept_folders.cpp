@@ -114,7 +114,7 @@ void kept_folders::enter(const attempt_key& key) {
   kept_folder out{key};
   auto has_work = false;
   for_each_below(path_of(key), [&](auto& path, auto& info, int depth) {
-    auto name = path.filename().string();
+    auto name = path.substr(path.rfind('/') + 1);
     out.bytes += static_cast<uint64_t>(info.st_blocks) * 512;
     out.has_outputs |= depth == 0 && name == unstored_entry;
     out.has_succeeded |= depth == 0 && name == success_marker_file;
