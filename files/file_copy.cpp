@@ -3,6 +3,7 @@
 
 #include "files/file_copy.hpp"
 
+#include "files/file_changes.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -40,6 +41,25 @@ bool copy_range(int from, int to, uint64_t at, uint64_t end,
   return true;
 }
 
+/// Copies only the blocks that differ from the stored version.
+bool copy_changes(int from, int to, const scanned_file& x,
+                  const std::function<void()>& on_part) {
+  auto& changes = *x.changes;
+  changes.is_sparse_copy = true;
+  auto step = changes.old_chunk_bytes();
+  for (uint64_t at = 0; at < x.entry.size(); at += step) {
+    on_part();
+    auto chunk = chunk_at(at, step, x.entry.size());
+    if (changes.has_old(chunk) && !changes.scan(from, chunk))
+      return false;
+    for (auto part : ranges_of(changes.blocks_to_store(chunk), chunk.size))
+      if (!copy_range(from, to, at + part.offset, at + part.offset + part.size,
+                      on_part))
+        return false;
+  }
+  return true;
+}
+
 } // namespace
 
 result<uint64_t>
@@ -67,11 +87,18 @@ copy_scanned(const scanned_file& x, const std::filesystem::path& to,
   if (!out)
     return failure();
   auto is_clone = ::ioctl(out.get(), FICLONE, in.get()) == 0;
-  if ((!is_clone
-       && !copy_range(in.get(), out.get(), skip_bytes, x.entry.size(), on_part))
+  auto has_old = x.changes && x.changes->old_chunk_bytes() > 0;
+  auto is_copied = is_clone
+                   || (has_old && skip_bytes == 0
+                         ? copy_changes(in.get(), out.get(), x, on_part)
+                         : copy_range(in.get(), out.get(), skip_bytes,
+                                      x.entry.size(), on_part));
+  if (!is_copied
       || ::ftruncate(out.get(), static_cast<off_t>(x.entry.size())) != 0
-      || !restore_attributes(out.get(), x.entry))
-    return failure();
+      || !restore_attributes(out.get(), x.entry)) {
+    auto why = failure();
+    return is_unchanged() ? why : changed;
+  }
   if (!is_unchanged())
     return changed;
   return is_clone ? 0 : skip_bytes;

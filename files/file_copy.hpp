@@ -11,7 +11,8 @@
 namespace coppice {
 
 /// Copies a regular file with its attributes to the new file *to*. Shares the
-/// blocks where the file system can.
+/// blocks where the file system can. Otherwise, if *x* has `changes`, the copy
+/// may have holes in place of the blocks that are stored already.
 /// @param on_part Called before each part of 16 MiB.
 /// @param skip_bytes Unless blocks are shared, the copy starts with a hole of
 ///                   this size instead of the data.

@@ -23,6 +23,8 @@
 
 namespace coppice {
 
+class file_changes;
+
 /// A file or folder, and its path in the tree; empty for the tree's top.
 struct file_source {
   std::filesystem::path from;
@@ -91,6 +93,9 @@ struct scanned_file {
   std::shared_ptr<stored_prefix> head{};
   /// In a checkpoint: changes to this entry do not count as progress.
   bool is_optional = false;
+
+  /// For a large file in a checkpoint. The upload completes it.
+  std::shared_ptr<file_changes> changes{};
 };
 
 struct scan_rules {

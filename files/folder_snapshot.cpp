@@ -61,7 +61,7 @@ uint64_t stored_prefix_bytes(const folder_snapshot& saved,
                              const scanned_file& x) {
   auto* old = saved.find(x.entry.path());
   if (!old || old->stamp.inode != x.stamp.inode || old->entry.chunks_size() < 2
-      || x.entry.size() <= old->entry.size()
+      || !old->entry.patches().empty() || x.entry.size() <= old->entry.size()
       || saved.rewritten.contains(x.entry.path()))
     return 0;
   const unique_fd file{
@@ -115,6 +115,7 @@ result<> copy_selected(const snapshot_source& from, const copy_rules& rules,
       out.copies[i]
         = rules.skips_prefixes ? stored_prefix_bytes(from.saved, x) : 0;
       bytes += x.entry.size() - out.copies[i];
+      x.changes = rules.changes_of ? rules.changes_of(x) : nullptr;
     }
   COPPICE_TRY(make_copy_folder(rules.folder, bytes));
   auto began = std::chrono::steady_clock::now();
@@ -251,8 +252,9 @@ const scanned_file* folder_snapshot::find_stored(const scanned_file& x) const {
 std::shared_ptr<stored_prefix>
 folder_snapshot::prefix_of(const scanned_file& x, uint64_t bytes) const {
   auto* old = find(x.entry.path());
-  if (!old || old->entry.chunks().empty() || bytes > old->entry.size()
-      || bytes > x.entry.size() || bytes % old->entry.chunk_bytes() != 0)
+  if (!old || old->entry.chunks().empty() || !old->entry.patches().empty()
+      || bytes > old->entry.size() || bytes > x.entry.size()
+      || bytes % old->entry.chunk_bytes() != 0)
     return nullptr;
   auto first = old->entry.chunks().begin();
   auto count = static_cast<int>(bytes / old->entry.chunk_bytes());

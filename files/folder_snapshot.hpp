@@ -118,6 +118,9 @@ struct copy_rules {
   command_freezer hold = nullptr;
   /// If set, is asked once the command is frozen; true gives up the snapshot.
   std::function<bool()> is_bad_moment = nullptr;
+  /// If set, returns `scanned_file::changes` for a file that is copied.
+  std::function<std::shared_ptr<file_changes>(const scanned_file&)> changes_of
+    = nullptr;
 };
 
 /// Takes a snapshot that stays valid while the command continues.

@@ -93,10 +93,8 @@ result<> record_began(const attempt_context& at, const manifest& inputs,
   for (auto& x : found) {
     auto& entry = *page.add_entries() = std::move(x.entry);
     auto* own = find_entry(restored, entry.path());
-    if (auto* y = own ? own : find_entry(inputs, path_in_work(entry.path()))) {
-      *entry.mutable_chunks() = y->chunks();
-      entry.set_chunk_bytes(y->chunk_bytes());
-    }
+    if (auto* y = own ? own : find_entry(inputs, path_in_work(entry.path())))
+      copy_chunks(*y, entry);
   }
   return write_internal_file(at.folder / began_entry, page.SerializeAsString());
 }

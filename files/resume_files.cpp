@@ -6,14 +6,20 @@
 #include "files/changed_inputs.hpp"
 #include "files/copies/readonly_inputs.hpp"
 #include "files/copies/work_disk.hpp"
+#include "files/file_changes.hpp"
 #include "files/object_writer.hpp"
 #include "files/rank_parts.hpp"
+#include "runtime/files/file_object.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
+#include "runtime/os/unique_fd.hpp"
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/text/spelling.hpp"
 
+#include <fcntl.h>
+
 #include <algorithm>
+#include <map>
 #include <system_error>
 #include <utility>
 
@@ -32,8 +38,21 @@ bool is_valid_list(const scanned_files& xs) {
     auto top = path.substr(0, path.find('/'));
     return std::exchange(last, path) < path && is_inner_path(path)
            && (top == work_entry || top == checkpoint_entry)
-           && x.entry.chunks().empty();
+           && x.entry.chunks().empty() && x.entry.patches().empty();
   });
+}
+
+/// Returns the checksums of a restart file; null if it needs or has none.
+std::shared_ptr<file_changes> read_sums(const scanned_file& x) {
+  if (x.is_optional || x.entry.size() < min_compared_file_bytes)
+    return nullptr;
+  auto out = std::make_shared<file_changes>(x.entry.size());
+  const unique_fd file{
+    ::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
+  for (uint64_t at = 0; at < x.entry.size(); at += large_chunk_bytes)
+    if (!out->scan(file.get(), chunk_at(at, large_chunk_bytes, x.entry.size())))
+      return nullptr;
+  return out;
 }
 
 } // namespace
@@ -58,8 +77,9 @@ void resume_files::mark_as_saved(const manifest& stored) {
   saved_digest_ = digest_restart_files(xs);
   for (auto& x : xs)
     if (auto* y = find_entry(stored, x.entry.path())) {
-      *x.entry.mutable_chunks() = y->chunks();
-      x.entry.set_chunk_bytes(y->chunk_bytes());
+      copy_chunks(*y, x.entry);
+      if (y->size() == x.entry.size() && !placed_.contains(x))
+        x.changes = read_sums(x);
     }
   set_saved(std::move(found.value()));
 }
@@ -115,7 +135,7 @@ resume_files::saved
 resume_files::save_running(const file_access& how, const command_freezer& hold,
                            const std::filesystem::path& named,
                            const std::function<bool()>& is_bad_moment) {
-  COPPICE_TRY(read_inputs(how));
+  COPPICE_TRY(prepare(how));
   // A rank is paused already, so it has no time for a first scan.
   if (!at_.rank)
     if (auto now = list_snapshot(source(named))) {
@@ -133,9 +153,12 @@ resume_files::save_running(const file_access& how, const command_freezer& hold,
                       && is_quiet(x, now_ms);
       return !find_chunks(x) && (copies_all || !may_stay);
     };
+    auto compare = [&](const scanned_file& x) {
+      return copies_all ? nullptr : changes_of(x);
+    };
     auto moment = COPPICE_TRY(
       capture_snapshot(source(named), {own_copies_, needs_copy, !copies_all,
-                                       hold, is_bad_moment}));
+                                       hold, is_bad_moment, compare}));
     return store(how, std::move(moment), own_copies_);
   };
   auto out = save(std::exchange(has_lost_snapshot_, false));
@@ -153,7 +176,7 @@ resume_files::save_running(const file_access& how, const command_freezer& hold,
 resume_files::saved
 resume_files::save_captured(const file_access& how,
                             const std::filesystem::path& folder) {
-  COPPICE_TRY(read_inputs(how));
+  COPPICE_TRY(prepare(how));
   auto x = folder_snapshot::read(folder / snapshot_list_entry,
                                  scan_rules_for(at_).owner);
   proto::ExecPayload rules;
@@ -165,7 +188,7 @@ resume_files::save_captured(const file_access& how,
 }
 
 resume_files::saved resume_files::save_ended(const file_access& how) {
-  auto read = read_inputs(how);
+  auto read = prepare(how);
   auto found = read ? list_snapshot(source()) : read.error();
   if (found && !at_.rank && stamps_of(found.value().files) == first_)
     return {std::nullopt};
@@ -176,7 +199,7 @@ resume_files::saved resume_files::save_ended(const file_access& how) {
 }
 
 resume_files::saved resume_files::save_failed(const file_access& how) {
-  auto read = read_inputs(how);
+  auto read = prepare(how);
   auto found = read ? list_snapshot(source()) : read.error();
   if (found && !is_worth_saving(found.value().files, false))
     return {std::nullopt};
@@ -204,7 +227,14 @@ bool resume_files::is_worth_saving(const scanned_files& xs,
   });
 }
 
-result<> resume_files::read_inputs(const file_access& how) {
+result<> resume_files::prepare(const file_access& how) {
+  // Ranks are merged by the ids of their chunks, which patches would set apart.
+  if (!may_patch_ && !at_.rank
+      && std::ranges::any_of(saved_.files,
+                             [](auto& x) { return x.changes != nullptr; })) {
+    auto store = COPPICE_TRY(object_writer::open(how));
+    may_patch_ = store.limits().takes_patches();
+  }
   if (inputs_)
     return ok();
   auto all = read_merged_manifest(how, copied_trees(files_));
@@ -227,6 +257,17 @@ const proto::FileEntry* resume_files::find_chunks(const scanned_file& x) const {
            : nullptr;
 }
 
+std::shared_ptr<file_changes>
+resume_files::changes_of(const scanned_file& x) const {
+  auto size = x.entry.size();
+  if (size < min_compared_file_bytes)
+    return nullptr;
+  auto* old = saved_.find(x.entry.path());
+  return old && old->changes ? std::make_shared<file_changes>(
+           size, old->entry, *old->changes, may_patch_)
+                             : std::make_shared<file_changes>(size);
+}
+
 result<scanned_files>
 resume_files::locate(const folder_snapshot& snapshot,
                      const std::filesystem::path& copies) const {
@@ -239,10 +280,13 @@ resume_files::locate(const folder_snapshot& snapshot,
     if (x.entry.kind() != proto::FileEntry::FILE || x.entry.size() == 0)
       continue;
     if (auto* known = find_chunks(x)) {
-      *x.entry.mutable_chunks() = known->chunks();
-      x.entry.set_chunk_bytes(known->chunk_bytes());
+      copy_chunks(*known, x.entry);
+      auto* old = saved_.find_stored(x);
+      x.changes = old ? old->changes : nullptr;
       continue;
     }
+    if (!x.changes)
+      x.changes = changes_of(x);
     if (has_copy && copy->second > 0)
       x.head = saved_.prefix_of(x, copy->second);
     if (has_copy)
@@ -274,9 +318,12 @@ resume_files::saved resume_files::store(const file_access& how,
     return {std::nullopt};
   for (auto& path : drop_readonly_links(at_, xs))
     out.info.add_removed_links(std::move(path));
+  // The next attempt on this worker takes restart files from their folder.
+  auto uncached = how;
+  uncached.fills_cache = files_.resume().empty();
   auto done = at_.rank
                 ? store_checkpoint_part(how, at_, xs, snapshot.named.path())
-                : store_and_attach(how, at_, xs, true);
+                : store_and_attach(uncached, at_, xs, true);
   snapshot.rewritten = saved_.rewritten;
   for (auto& x : xs)
     if (x.head && x.head->is_rewritten)
@@ -299,9 +346,16 @@ resume_files::saved resume_files::store(const file_access& how,
                                                   : last_written_ms(xs));
   if (!snapshot.named.path().empty() && !at_.rank)
     *out.info.mutable_named() = snapshot.named;
+  std::map<std::string, std::shared_ptr<file_changes>> sums;
+  for (auto& x : xs)
+    if (x.changes)
+      (sums[x.entry.path()] = x.changes)->forget_old();
   for (auto& x : snapshot.files)
-    if (auto* stored = find_entry(done.value().entries, x.entry.path()))
+    if (auto* stored = find_entry(done.value().entries, x.entry.path())) {
       x.entry = *stored;
+      auto found = sums.find(x.entry.path());
+      x.changes = found == sums.end() ? nullptr : found->second;
+    }
   set_saved(std::move(snapshot));
   return {std::optional{std::move(out)}};
 }

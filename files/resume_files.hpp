@@ -64,8 +64,11 @@ private:
     return {at_, files_, placed_, saved_, std::move(named)};
   }
 
-  /// Reads `inputs_`, unless that is done.
-  result<> read_inputs(const file_access& how);
+  /// Sets `inputs_` and `may_patch_`, unless that is done.
+  result<> prepare(const file_access& how);
+
+  /// Returns what compares *x* with its stored version; null if it is small.
+  std::shared_ptr<file_changes> changes_of(const scanned_file& x) const;
 
   /// Returns the entry with the chunks of *x*, if it need not be read.
   const proto::FileEntry* find_chunks(const scanned_file& x) const;
@@ -105,6 +108,8 @@ private:
 
   /// Digest of the restart files in the checkpoint; 0 if that is not known.
   uint64_t saved_digest_ = 0;
+
+  bool may_patch_ = false;
 
   /// The next snapshot of a rank must copy all files.
   bool has_lost_snapshot_ = false;

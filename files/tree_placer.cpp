@@ -16,6 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <map>
 #include <string>
@@ -26,9 +27,10 @@ namespace coppice {
 
 namespace {
 
-/// Returns how many leading chunks of an existing file match *x*.
-int count_same_chunks(int dir, const std::string& name,
-                      const proto::FileEntry& x, bool is_draft) {
+/// Returns how many leading *chunks* of *x* an existing file has.
+size_t count_kept_chunks(int dir, const std::string& name,
+                         const proto::FileEntry& x,
+                         std::span<const file_chunk> chunks, bool is_draft) {
   unique_fd file{::openat(dir, name.c_str(),
                           O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
   struct stat info {};
@@ -40,16 +42,9 @@ int count_same_chunks(int dir, const std::string& name,
       && (static_cast<uint64_t>(info.st_size) != x.size()
           || (info.st_mode & 07777) != x.mode()))
     return 0;
-  auto n = 0;
-  for (; n < x.chunks_size(); ++n) {
-    auto data
-      = read_part(file.get(), static_cast<uint64_t>(n) * x.chunk_bytes(),
-                  chunk_size(x, n), name);
-    if (!data || !is_intact(x.chunks(n), data.value()))
-      break;
-  }
+  auto n = count_same_chunks(file.get(), chunks);
   // The existing file is kept, and gets the modification time of *x*.
-  if (!is_draft && n == x.chunks_size() && !restore_attributes(file.get(), x))
+  if (!is_draft && n == chunks.size() && !restore_attributes(file.get(), x))
     return 0;
   return n;
 }
@@ -78,7 +73,7 @@ private:
   /// A file to write, starting at the chunk *first*.
   struct open_file {
     const proto::FileEntry* entry;
-    int first = 0;
+    size_t first = 0;
   };
 
   result<entry_place> locate_entry(const proto::FileEntry& x) {
@@ -112,18 +107,20 @@ private:
       done_bytes_ += x.size();
       return ok();
     }
+    auto chunks = chunks_of(x);
     if (x.size() > 0
-        && count_same_chunks(dir, name, x, false) == x.chunks_size()) {
+        && count_kept_chunks(dir, name, x, chunks, false) == chunks.size()) {
       done_bytes_ += x.size();
       return ok();
     }
-    auto first = count_same_chunks(dir, draft, x, true);
+    auto first = count_kept_chunks(dir, draft, x, chunks, true);
     files_.push_back({&x, first});
-    for (auto i = 0; i < x.chunks_size(); ++i)
-      if (i < first)
-        done_bytes_ += chunk_size(x, i);
-      else
-        wanted_.push_back({&x, i});
+    done_bytes_ += std::min<uint64_t>(first * x.chunk_bytes(), x.size());
+    for (auto& chunk : std::span{chunks}.subspan(first)) {
+      wanted_.emplace_back(chunk.id, chunk.range.size);
+      for (auto& patch : chunk.patches)
+        wanted_.emplace_back(patch.id, chunk.size_of(patch));
+    }
     return ok();
   }
 
@@ -162,13 +159,10 @@ private:
       ::openat(place.dir, draft, O_WRONLY | O_CLOEXEC | flags, 0600)};
     if (!file)
       return to_.cannot_write(x.path());
-    for (auto i = what.first; i < x.chunks_size(); ++i) {
-      auto data = COPPICE_TRY(next_chunk());
-      if (data.size() != chunk_size(x, i))
-        return object_is_damaged(x.chunks(i));
-      COPPICE_TRY(write_all(file.get(),
-                            static_cast<uint64_t>(i) * x.chunk_bytes(), data,
-                            x.path()));
+    auto chunks = chunks_of(x);
+    for (auto& chunk : std::span{chunks}.subspan(what.first)) {
+      auto data = COPPICE_TRY(read_patched(chunk));
+      COPPICE_TRY(write_all(file.get(), chunk.range.offset, data, x.path()));
       done_bytes_ += data.size();
     }
     if ((what.first > 0
@@ -178,16 +172,28 @@ private:
     return to_.publish(place, x.path());
   }
 
-  result<std::string> next_chunk() {
+  result<std::string> read_patched(const file_chunk& x) {
+    auto data = COPPICE_TRY(next_object());
+    if (data.size() != x.range.size)
+      return object_is_damaged(*x.id);
+    for (auto& patch : x.patches) {
+      auto patch_data = COPPICE_TRY(next_object());
+      if (!x.apply(patch, patch_data, data))
+        return object_is_damaged(*patch.id);
+    }
+    return data;
+  }
+
+  result<std::string> next_object() {
     if (next_fetched_index_ == fetched_.size()) {
       how_.on_progress(done_bytes_, all_bytes_);
       batch_room room{{max_message_objects, 4 * size_t{large_chunk_bytes}}};
       std::vector<std::string> ids;
       for (; next_ < wanted_.size(); ++next_) {
-        auto& [entry, chunk] = wanted_[next_];
-        if (!room.take(chunk_size(*entry, chunk)))
+        auto [id, size] = wanted_[next_];
+        if (!room.take(size))
           break;
-        ids.push_back(entry->chunks(chunk));
+        ids.push_back(*id);
       }
       fetched_.clear();
       fetched_ = COPPICE_TRY(read_objects(how_, ids));
@@ -206,15 +212,23 @@ private:
   /// The first file of each `link_group`, and all the others.
   std::map<uint32_t, const proto::FileEntry*> link_groups_;
   std::vector<const proto::FileEntry*> hard_links_;
-  /// The chunks that `files_` needs, in order, and the index of the first one
-  /// not fetched yet.
-  std::vector<std::pair<const proto::FileEntry*, int>> wanted_;
+  /// The ids and sizes of the objects that `files_` needs, in order, and the
+  /// index of the first one not fetched yet.
+  std::vector<std::pair<const std::string*, uint32_t>> wanted_;
   size_t next_ = 0;
   std::vector<std::string> fetched_;
   size_t next_fetched_index_ = 0;
 };
 
 } // namespace
+
+size_t count_same_chunks(int fd, std::span<const file_chunk> xs) {
+  auto other = std::ranges::find_if(xs, [fd](auto& x) {
+    auto data = read_part(fd, x.range.offset, x.range.size, {});
+    return !data || !x.is_content(data.value());
+  });
+  return static_cast<size_t>(other - xs.begin());
+}
 
 result<> place_files(const file_access& how, const manifest& xs,
                      target_folder& to) {

@@ -5,9 +5,13 @@
 
 #include "files/file_access.hpp"
 #include "files/target_folder.hpp"
+#include "runtime/files/file_patches.hpp"
 #include "runtime/files/manifest.hpp"
 
 namespace coppice {
+
+/// Returns how many of the leading chunks *xs* the open file *fd* has.
+size_t count_same_chunks(int fd, std::span<const file_chunk> xs);
 
 /// Writes the entries of a manifest into a folder. Each file appears complete
 /// or not at all, and replaces any of its name. Fetches nothing that an earlier

@@ -110,7 +110,7 @@ result<manifest> tree_reader::entries(const file_access& how,
       if (is_past)
         break;
       if (x.path().empty() && !out.empty())
-        out.back().mutable_chunks()->MergeFrom(x.chunks());
+        continue_entry(x, out.back());
       else if (!out.empty() && x.path() <= out.back().path())
         return object_is_damaged(tree);
       else if (x.path() >= range.first)

@@ -4,21 +4,14 @@
 #include "files/tree_writer.hpp"
 
 #include "files/chunk_cache.hpp"
+#include "files/chunk_cutter.hpp"
 #include "files/hash_cache.hpp"
 #include "files/object_writer.hpp"
-#include "runtime/batch.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/reuse_key.hpp"
-#include "runtime/os/files.hpp"
-#include "runtime/os/unique_fd.hpp"
 #include "runtime/text/size_text.hpp"
-#include "runtime/text/spelling.hpp"
-
-#include <fcntl.h>
 
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <future>
 #include <set>
 #include <utility>
@@ -29,9 +22,6 @@ namespace {
 
 /// With more small files, the order in which they are stored matters.
 constexpr size_t many_small_files = 5'000;
-
-/// Positions in a list of files.
-using file_order = std::vector<size_t>;
 
 manifest entries_of_scan(const std::vector<scanned_file>& xs) {
   manifest out(xs.size());
@@ -54,120 +44,6 @@ file_order plan_chunks(manifest& xs, uint32_t chunk_bytes) {
   return out;
 }
 
-/// Cuts files into chunks, and adds their ids to a manifest.
-class chunk_cutter {
-public:
-  /// @param order Comes from `plan_chunks`.
-  chunk_cutter(const std::vector<scanned_file>& xs, file_order order,
-               manifest& out)
-    : xs_(xs),
-      order_(std::move(order)),
-      out_(out) {
-    // nop
-  }
-
-  /// Returns the next batch; none at the end.
-  result<std::vector<proto::FileObject>> next() {
-    // Enough to keep a window of requests busy; two are in memory at a time.
-    const batch_limit limit{max_message_objects, size_t{4} * large_chunk_bytes};
-    std::vector<proto::FileObject> batch;
-    for (batch_size size; at_ < order_.size() && !size.has_reached(limit);) {
-      auto& entry = out_[order_[at_]];
-      if (offset_ == entry.size()) {
-        ++at_;
-        offset_ = 0;
-        continue;
-      }
-      chunk_bytes_ = entry.chunk_bytes();
-      auto chunk = COPPICE_TRY(cut(xs_[order_[at_]]));
-      offset_ += chunk.size();
-      size += {1, chunk.size()};
-      batch.push_back(std::move(chunk));
-      entry.add_chunks(batch.back().id());
-    }
-    return batch;
-  }
-
-private:
-  result<proto::FileObject> cut(const scanned_file& x) {
-    if (x.head && offset_ < x.head->bytes())
-      return cut_head(x, *x.head);
-    auto data = COPPICE_TRY(read_chunk(x));
-    return make_object(object_kind::chunk, std::move(data));
-  }
-
-  /// Reads a chunk of the already stored prefix from the original file, and
-  /// checks by its hash that it has not changed.
-  result<proto::FileObject> cut_head(const scanned_file& x,
-                                     stored_prefix& head) {
-    if (offset_ == 0)
-      open(head.file);
-    auto data = read_part(file_.get(), offset_, chunk_bytes_, head.file);
-    auto out = make_object(object_kind::chunk,
-                           data ? std::move(data.value()) : std::string{});
-    if (chunk_bytes_ == head.chunk_bytes
-        && out.id() == head.chunks[offset_ / chunk_bytes_])
-      return out;
-    head.is_rewritten = true;
-    return file_changed_error(x);
-  }
-
-  void open(const std::filesystem::path& path) {
-    // O_NONBLOCK: the file may have been replaced by a FIFO since the scan.
-    file_ = unique_fd{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-  }
-
-  static error file_changed_error(const scanned_file& x) {
-    return {ec::conflict,
-            in_quotes(x.entry.path()) + " changed while it was read"};
-  }
-
-  result<std::string> read_chunk(const scanned_file& x) {
-    if (offset_ == (x.head ? x.head->bytes() : 0))
-      open(x.from);
-    if (!file_ && errno != ENOENT)
-      return error{ec::invalid_argument, "cannot read "
-                                           + in_quotes(x.entry.path()) + ": "
-                                           + std::strerror(errno)};
-    auto n = std::min<uint64_t>(chunk_bytes_, x.entry.size() - offset_);
-    auto data = file_ ? read_part(file_.get(), offset_, n, x.entry.path())
-                      : std::string{};
-    if (!data) // Unlike a full store, a read error is not worth a retry.
-      return error{ec::invalid_argument, data.error().message};
-    struct stat info {};
-    if (data.value().size() != n || ::fstat(file_.get(), &info) != 0
-        || (!x.stamp.matches(info)
-            && !has_only_grown(x, stamp_of(info),
-                               offset_ + n == x.entry.size())))
-      return file_changed_error(x);
-    return data;
-  }
-
-  /// Returns whether the file has only been appended to. At the last chunk,
-  /// verifies that by reading the earlier chunks again.
-  bool has_only_grown(const scanned_file& x, const file_stamp& now,
-                      bool is_last) const {
-    if (!x.has_grown_to(now))
-      return false;
-    uint64_t offset = 0;
-    return !is_last
-           || std::ranges::all_of(out_[order_[at_]].chunks(), [&](auto& id) {
-                auto data = read_part(
-                  file_.get(), std::exchange(offset, offset + chunk_bytes_),
-                  chunk_bytes_, x.from);
-                return data && is_intact(id, data.value());
-              });
-  }
-
-  const std::vector<scanned_file>& xs_;
-  file_order order_;
-  manifest& out_;
-  size_t at_ = 0;
-  uint32_t chunk_bytes_ = 0;
-  uint64_t offset_ = 0;
-  unique_fd file_;
-};
-
 /// Orders many small files by their hashes, which are the keys of their rows.
 /// In any other order, each file would make the managers rewrite several pages.
 result<file_order> upload_order(const std::vector<scanned_file>& xs,
@@ -180,7 +56,7 @@ result<file_order> upload_order(const std::vector<scanned_file>& xs,
     return unread;
   chunk_cutter hasher{xs, small, entries};
   auto batch = hasher.next();
-  while (batch && !batch.value().empty())
+  while (batch && batch.value().file_bytes > 0)
     batch = hasher.next();
   if (!batch)
     return batch.error();
@@ -206,21 +82,21 @@ result<> put_chunks(const file_access& how, object_writer& to,
   auto read = [&] {
     auto out = from.next();
     // The next attempt, or the next job of its run, may need them here.
-    if (out && how.cache && all_bytes <= how.cache->max_bytes())
-      for (auto& x : out.value())
+    if (out && how.cache && how.fills_cache
+        && all_bytes <= how.cache->max_bytes())
+      for (auto& x : out.value().objects)
         if (x.size() > small_chunk_bytes)
           how.cache->put(x.id(), x.data());
     return out;
   };
   uint64_t done = 0;
   auto batch = read();
-  while (batch && !batch.value().empty()) {
+  while (batch && batch.value().file_bytes > 0) {
     how.on_progress(done, all_bytes);
-    for (auto& x : batch.value())
-      done += x.size();
+    done += batch.value().file_bytes;
     // Read and hash the next batch during the upload, if a thread is available.
     auto next = std::async(read);
-    COPPICE_TRY(to.put_unflushed(std::move(batch.value())));
+    COPPICE_TRY(to.put_unflushed(std::move(batch.value().objects)));
     batch = next.get();
   }
   return batch ? to.flush() : batch.error();
@@ -239,8 +115,7 @@ result<> take_cached_chunks(object_writer& to,
       = x.size() > 0 && x.chunks().empty() ? hashes.find(xs[i]) : nullptr;
     if (!known || known->chunk_bytes() != fit_chunk_bytes(chunk_bytes, x))
       continue;
-    x.set_chunk_bytes(known->chunk_bytes());
-    *x.mutable_chunks() = known->chunks();
+    copy_chunks(*known, x);
     ids.insert(ids.end(), x.chunks().begin(), x.chunks().end());
     found.push_back(i);
   }
@@ -321,7 +196,7 @@ pack_small_files(const std::vector<scanned_file>& xs) {
     return std::nullopt;
   out.mutable_tree()->set_id(pages.value().back().id());
   out.mutable_tree()->set_content(digest_files(entries));
-  for (auto* some : {&chunks.value(), &pages.value()})
+  for (auto* some : {&chunks.value().objects, &pages.value()})
     for (auto& x : *some)
       *out.add_objects() = std::move(x);
   return out;

@@ -182,6 +182,7 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
   stored.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
                                     : policy.grace.count());
   stored.set_takes_parts(policy.takes_parts());
+  stored.set_takes_patches(policy.takes_patches);
   if (!stored.bucket().folder().empty())
     stored.set_allocated_folder(stored.release_bucket());
   return out;

@@ -193,12 +193,13 @@ void file_desk_state::on_relayed(relay_done& x) {
 }
 
 caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
-  if (x.attach_files().log_size() > 0)
-    if (auto known = expect_format(*store, safe_defaults_format); !known)
-      return refusal(known.error());
+  auto has_format = expect_format(*store, safe_defaults_format);
+  if (x.attach_files().log_size() > 0 && !has_format)
+    return refusal(has_format.error());
   if (*options.awaits_mark && !is_policy_query(x.store_files()))
     return refusal(ec::not_leader, "the store of files is being opened");
   auto policy = options.current_policy();
+  policy.takes_patches = has_format.has_value();
   if (x.store_files().has_part())
     return write_part(*x.mutable_store_files(), policy);
   note_wanted_space(x.store_files());

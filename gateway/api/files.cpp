@@ -9,6 +9,7 @@
 #include "gateway/api/object_queue.hpp"
 #include "gateway/api/outputs.hpp"
 #include "runtime/files/file_object.hpp"
+#include "runtime/files/file_patches.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/files/manifest.hpp"
 #include "runtime/json/encoding.hpp"
@@ -56,11 +57,19 @@ conversation<result<Message>> read_stored_message(std::string id) {
 }
 
 /// @param begun See `object_queue`.
-conversation<result<std::string>> read_object(std::string id,
-                                              stream::step* begun = nullptr) {
+conversation<result<std::string>> read_chunk(file_chunk x,
+                                             stream::step* begun) {
   object_queue objects{begun};
-  objects.push(std::move(id));
-  co_return co_await objects.pop();
+  objects.push(*x.id);
+  for (auto& patch : x.patches)
+    objects.push(*patch.id);
+  auto data = co_await co_await objects.pop();
+  for (auto& patch : x.patches) {
+    auto patch_data = co_await co_await objects.pop();
+    if (!x.apply(patch, patch_data, data))
+      co_return object_is_damaged(*patch.id);
+  }
+  co_return data;
 }
 
 /// Returns the id of the checkpoint's tree, or puts a small one into *out*.
@@ -168,7 +177,7 @@ find_entry(found_files found, std::string path) {
     auto page = co_await co_await read_stored_message<proto::FilePage>(id);
     for (auto& entry : *page.mutable_entries())
       if (file && entry.path().empty())
-        file->mutable_chunks()->MergeFrom(entry.chunks());
+        continue_entry(entry, *file);
       else if (file || (entry.path() > path && !found.source.checkpoint_of))
         co_return file;
       else if (found.shown_path(entry.path()) == path)
@@ -198,12 +207,12 @@ answering send_file(stream::step& out, file_source source, std::string path) {
       std::string{"no "}
         + (source.checkpoint_of ? "entry of the checkpoint" : "output")
         + " is a regular file with the path " + in_quotes(path)};
-  auto& chunks = file->chunks();
+  auto chunks = chunks_of(*file);
   if (!chunks.empty())
-    out.part = co_await co_await read_object(chunks[0]);
+    out.part = co_await co_await read_chunk(chunks[0], nullptr);
   out.head = head;
-  for (auto i = 1; i < chunks.size(); ++i)
-    out.part = co_await co_await read_object(chunks[i], &out);
+  for (size_t i = 1; i < chunks.size(); ++i)
+    out.part = co_await co_await read_chunk(chunks[i], &out);
   co_return ok();
 }
 

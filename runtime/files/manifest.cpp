@@ -79,9 +79,15 @@ private:
 } // namespace
 
 bool is_valid_entry(const proto::FileEntry& x) {
-  auto chunks = static_cast<uint64_t>(x.chunks_size());
-  if (!is_inner_path(x.path()) || x.mode() > 0777)
+  uint32_t last_place = 0;
+  auto is_in_order = [&](auto& patch) {
+    return std::exchange(last_place, patch.place()) < patch.place()
+           && std::cmp_less(patch.place(), x.chunks_size());
+  };
+  if (!is_inner_path(x.path()) || x.mode() > 0777
+      || !std::ranges::all_of(x.patches(), is_in_order))
     return false;
+  auto chunks = static_cast<uint64_t>(x.chunks_size() - x.patches_size());
   if (x.kind() == proto::FileEntry::LINK)
     return chunks == 0 && !x.target().empty()
            && x.target().find('\0') == std::string::npos;
@@ -118,6 +124,17 @@ bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y) {
   return x.kind() == y.kind() && x.mode() == y.mode()
          && x.target() == y.target() && x.written_ns() == y.written_ns()
          && std::ranges::equal(x.chunks(), y.chunks());
+}
+
+void copy_chunks(const proto::FileEntry& from, proto::FileEntry& to) {
+  *to.mutable_chunks() = from.chunks();
+  *to.mutable_patches() = from.patches();
+  to.set_chunk_bytes(from.chunk_bytes());
+}
+
+void continue_entry(const proto::FileEntry& rest, proto::FileEntry& x) {
+  x.mutable_chunks()->MergeFrom(rest.chunks());
+  x.mutable_patches()->MergeFrom(rest.patches());
 }
 
 uint32_t chunk_size(const proto::FileEntry& x, int chunk) {
@@ -187,10 +204,15 @@ result<std::vector<proto::FileObject>> encode_tree(const manifest& xs) {
   for (auto part : xs) {
     google::protobuf::RepeatedPtrField<std::string> chunks;
     chunks.Swap(part.mutable_chunks());
+    google::protobuf::RepeatedPtrField<proto::FileEntry::Patch> patches;
+    patches.Swap(part.mutable_patches());
     auto next = chunks.begin();
+    auto patch = patches.begin();
     do {
       for (; next != chunks.end() && part.chunks_size() < entry_chunks; ++next)
         part.add_chunks(std::move(*next));
+      while (patch != patches.end() && part.patches_size() < entry_chunks)
+        *part.add_patches() = *patch++;
       out.room_for(part.ByteSizeLong()).add_entries()->Swap(&part);
     } while (next != chunks.end());
   }
@@ -216,7 +238,7 @@ result<manifest> decode_manifest(const std::vector<std::string>& pages) {
       return damaged("cannot be decoded");
     for (auto& x : *page.mutable_entries())
       if (x.path().empty() && !out.empty())
-        out.back().mutable_chunks()->MergeFrom(x.chunks());
+        continue_entry(x, out.back());
       else if (out.empty() || out.back().path() < x.path())
         out.push_back(std::move(x));
       else

@@ -40,7 +40,14 @@ const proto::FileEntry* find_entry(const manifest& xs, std::string_view path);
 /// Returns whether two entries are equal, ignoring their paths.
 bool is_same_entry(const proto::FileEntry& x, const proto::FileEntry& y);
 
+/// Gives *to* the stored content of *from*.
+void copy_chunks(const proto::FileEntry& from, proto::FileEntry& to);
+
+/// Appends to *x* the entry without a path that follows it in a page.
+void continue_entry(const proto::FileEntry& rest, proto::FileEntry& x);
+
 /// Returns the size of a file's chunk.
+/// @param chunk Its number, for which patches do not count.
 uint32_t chunk_size(const proto::FileEntry& x, int chunk);
 
 /// Returns an entry as users see it.

@@ -8,15 +8,18 @@
 #include "files/collector.hpp"
 #include "files/copies/readonly_inputs.hpp"
 #include "files/environments/environment_shelf.hpp"
+#include "files/object_reader.hpp"
 #include "files/output_removal.hpp"
 #include "files/resume_files.hpp"
 #include "files/task_outputs.hpp"
+#include "runtime/files/file_patches.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "tests/files/simulated_managers.hpp"
 
 #include <caf/test/unit_test.hpp>
 
+#include <random>
 #include <thread>
 
 using namespace coppice;
@@ -260,12 +263,91 @@ CAF_TEST(only the end of a growing file is copied) {
   CAF_MESSAGE("the copy took " << of_growth << " bytes");
   text[0] = 'b';
   text += "more";
-  CAF_CHECK_GREATER(save(), 4 * mib);
+  auto of_edit = save();
+  CAF_CHECK(of_edit < mib || of_edit >= text.size());
   text[5 * mib] = 'b';
   text += "more";
   save();
   text += "more";
-  CAF_CHECK_GREATER(save(), 4 * mib);
+  save();
+}
+
+CAF_TEST(a save sends only the blocks that have changed) {
+  proto::TaskFiles named;
+  named.add_resume("state");
+  std::mt19937_64 random{1};
+  std::string text(9 * mib + 10, 'a');
+  std::ranges::generate(text, [&] { return static_cast<char>(random()); });
+  auto saver = std::make_unique<resume_files>(at, named);
+  size_t sent = 0;
+  how.ask = [&, ask = how.ask](std::vector<proto::Request> xs) {
+    for (auto& x : xs)
+      sent += x.ByteSizeLong();
+    return ask(std::move(xs));
+  };
+  auto has_patches = false;
+  auto written_at = fs::file_time_type::clock::now();
+  for (size_t round = 0; round < 24; ++round) {
+    // Some rounds rewrite much of a chunk, or change the size.
+    auto is_small = round % 6 != 0;
+    if (round % 12 == 6)
+      text.resize(round == 6 ? 3 * mib + 5 : 8 * mib, 'b');
+    for (auto n = is_small ? 3 : 50; n > 0; --n)
+      ++text[random() % (is_small ? text.size() : 3 * mib)];
+    write_text(work / "state", text);
+    // The size and the time of the file do not show the change.
+    fs::last_write_time(work / "state", written_at);
+    sent = 0;
+    auto saved = round % 3 == 2 ? saver->save_ended(how)
+                                : saver->save_running(how, [](bool) {});
+    auto tree = unwrap(std::move(saved)).value().tree.id();
+    // A chunk that has many patches is stored afresh.
+    CAF_CHECK(!is_small || round > 5 || sent < 4 * patch_block_bytes);
+    auto entries = unwrap(read_manifests(how, {tree})).front();
+    auto& entry = *find_entry(entries, "work/state");
+    has_patches |= entry.patches_size() > 0;
+    for (auto& chunk : chunks_of(entry)) {
+      size_t bytes = 0;
+      for (auto& patch : chunk.patches)
+        bytes += chunk.size_of(patch) - sizeof(block_set);
+      CAF_CHECK_LESS_OR_EQUAL(bytes, chunk.range.size / 2 + patch_block_bytes);
+    }
+    unwrap(fetch(tree, top / "out", how));
+    CAF_REQUIRE(unwrap(read_file(top / "out/work/state")) == text);
+    // The next attempt continues from the stored version.
+    if (round % 4 == 3) {
+      saver = std::make_unique<resume_files>(at, named);
+      saver->mark_as_saved(entries);
+    }
+  }
+  CAF_CHECK(has_patches);
+}
+
+CAF_TEST(patches are not written for the previous release and not given to it) {
+  proto::TaskFiles named;
+  named.add_resume("state");
+  resume_files saver{at, named};
+  std::string text(2 * mib, 'a');
+  auto is_readable_by_old_nodes = [&] {
+    ++text[mib];
+    write_text(work / "state", text);
+    auto tree = unwrap(saver.save_running(how, [](bool) {})).value().tree.id();
+    auto old = how;
+    old.cache = nullptr;
+    old.ask = [&](std::vector<proto::Request> xs) {
+      for (auto& x : xs)
+        x.mutable_read_files()->clear_knows_patches();
+      return how.ask(std::move(xs));
+    };
+    auto read = read_manifests(old, {tree});
+    CAF_CHECK(read || may_pass(read.error()));
+    return read.has_value();
+  };
+  policy.takes_patches = false;
+  CAF_CHECK(is_readable_by_old_nodes());
+  CAF_CHECK(is_readable_by_old_nodes());
+  policy.takes_patches = true;
+  CAF_CHECK(!is_readable_by_old_nodes());
 }
 
 CAF_TEST(tasks share one copy of a read - only input) {

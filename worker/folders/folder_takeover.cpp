@@ -9,8 +9,8 @@
 #include "files/placed_inputs.hpp"
 #include "files/rank_parts.hpp"
 #include "files/restart_scan.hpp"
+#include "files/tree_placer.hpp"
 #include "files/unnamed_files.hpp"
-#include "runtime/files/file_object.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/folder_walk.hpp"
 #include "worker/folders/folder_record.hpp"
@@ -42,9 +42,11 @@ bool relocate_links(const fs::path& folder, const fs::path& old_path,
   const std::array old_paths{old_path, fs::weakly_canonical(old_path, err),
                              stable, fs::weakly_canonical(stable, err)};
   std::vector<std::pair<fs::path, fs::path>> links;
-  for_each_below(folder, [&](auto& path, auto& info, int) {
-    auto target
-      = S_ISLNK(info.st_mode) ? fs::read_symlink(path, err) : fs::path{};
+  for_each_below(folder, [&](auto& name, auto& info, int) {
+    if (!S_ISLNK(info.st_mode))
+      return;
+    const fs::path path{name};
+    auto target = fs::read_symlink(path, err);
     for (auto& top : old_paths)
       if (top.is_absolute()
           && (target / "").native().starts_with((top / "").native())) {
@@ -98,13 +100,8 @@ bool has_content_of(const scanned_file& x, const proto::FileEntry& y) {
     return false;
   const unique_fd file{
     ::open(x.from.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC)};
-  for (auto i = 0; i < y.chunks_size(); ++i)
-    if (auto data
-        = read_part(file.get(), static_cast<uint64_t>(i) * y.chunk_bytes(),
-                    chunk_size(y, i), x.from);
-        !data || !is_intact(y.chunks(i), data.value()))
-      return false;
-  return true;
+  auto chunks = chunks_of(y);
+  return count_same_chunks(file.get(), chunks) == chunks.size();
 }
 
 /// Does for local files what `update_inputs` does for a stored checkpoint.
@@ -121,10 +118,8 @@ input_update compare_inputs(const input_versions& inputs,
     entry.set_written_ns(-1); // Without chunks, it then equals no input.
     for (auto* side : {&inputs.before, &inputs.after})
       if (auto* input = find_entry(*side, path);
-          input && has_content_of(x, *input)) {
-        *entry.mutable_chunks() = input->chunks();
-        entry.set_chunk_bytes(input->chunk_bytes());
-      }
+          input && has_content_of(x, *input))
+        copy_chunks(*input, entry);
   }
   auto part = saved_part(files);
   return update_inputs(

@@ -5,6 +5,7 @@
 
 import concurrent.futures
 import contextlib
+import hashlib
 import os
 import pathlib
 import re
@@ -162,6 +163,26 @@ def check_moves(trial):
         assert re.search(r'lost_seconds_total{cause="node_gone"} [0-9.]*[1-9]', page.read().decode())
 
 
+def check_patches(trial):
+    """A large file in which each attempt changes a byte arrives whole on other workers, and over HTTP."""
+    script = """test -e db || head -c 9M /dev/urandom >db
+        before=$(sha256sum <db)
+        printf $COPPICE_ATTEMPT | dd of=db bs=1 seek=${COPPICE_ATTEMPT}M conv=notrunc status=none
+        echo $before $(sha256sum <db); sleep 1000"""
+    name, last = trial.shell(script, "--resume=db", "--stop-signal=term"), None
+    for attempt in 1, 2, 3:
+        node = trial.node_of(trial.running(name, attempt)).name
+        before, _, after, _ = trial.log(name, attempt).splitlines()[0].split()
+        assert before == (last or before), attempt
+        last = after
+        trial.ask("drain", node, "--wait")
+        trial.running(name, attempt + 1)
+        trial.ask("release", node)
+    with urllib.request.urlopen(f"http://{trial.http}/v1/checkpoints/{name}/content?path=db", timeout=PATIENCE) as page:
+        assert hashlib.sha256(page.read()).hexdigest() == last
+    trial.ask("cancel", name)
+
+
 def check_strays(trial):
     """What outlives keeper and launcher together is killed when their node is back."""
     name = trial.shell("sleep 1000 & echo $PPID $!; wait", "--attempts=1")
@@ -253,7 +274,7 @@ def cluster(binary):
 def main():
     with cluster(sys.argv[1]) as trial, concurrent.futures.ThreadPoolExecutor() as pool:
         for checks in ([check_folders, check_leftover, check_fallback, check_no_copy, check_slow_leaks],
-                       [check_large_output], [check_strays], [check_moves]):
+                       [check_large_output], [check_strays], [check_patches], [check_moves]):
             for check, _ in zip(checks, pool.map(lambda x: x(trial), checks)):
                 print(check.__doc__, flush=True)
     print("passed")
