@@ -24,7 +24,7 @@ Row = list[tuple[Any, Any]]
 def take_result(future: Future) -> Any:
     """Returns a future's result and clears it there, so that the tracker's thread keeps no large result alive."""
     value = future.result(0)
-    future._result = None  # type: ignore[attr-defined]
+    future._result = None
     return value
 
 
