@@ -302,7 +302,7 @@ CAF_TEST(a save sends only the blocks that have changed) {
                                 : saver->save_running(how, [](bool) {});
     auto tree = unwrap(std::move(saved)).value().tree.id();
     // A chunk that has many patches is stored afresh.
-    CAF_CHECK(!is_small || round > 5 || sent < 4 * patch_block_bytes);
+    CAF_CHECK(!is_small || round > 5 || sent < size_t{4} * patch_block_bytes);
     auto entries = unwrap(read_manifests(how, {tree})).front();
     auto& entry = *find_entry(entries, "work/state");
     has_patches |= entry.patches_size() > 0;
