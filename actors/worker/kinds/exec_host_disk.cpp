@@ -11,7 +11,6 @@
 #include "runtime/os/folder_walk.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/worker/folder_rules.hpp"
-#include "worker/folders/small_file.hpp"
 
 #include <sys/statvfs.h>
 
@@ -82,8 +81,9 @@ void exec_host_state::fail_start(exec_attempt& x,
 result<> exec_host_state::probe_disk() {
   auto file = suspect_folder / "probe";
   auto done = make_folders(suspect_folder);
+  // A failing disk may accept a write, and refuse only its sync.
   if (done)
-    done = write_small_file(file, "\n");
+    done = replace_file(file, "\n");
   if (is_disk_full(usage_of_disk(suspect_folder)))
     done = error{ec::storage_failure, describe_full_disk(suspect_folder)};
   std::error_code ignored;
