@@ -51,7 +51,11 @@ void check_success_counts(const user_record& user, const proto::Task& task,
            .has(program_plan::reports_no_progress))
     return;
   // With restart files, any exit after the warning is a stop at the limit.
-  if (why == proto::ATTEMPT_TIMEOUT && x.warned_at != never
+  // In a gang, the exit of one such rank decides for all.
+  auto was_warned = std::ranges::any_of(user.executions, [&](auto& y) {
+    return y.task == x.task && y.attempt == x.attempt && y.warned_at != never;
+  });
+  if (why == proto::ATTEMPT_TIMEOUT && was_warned
       && task.spec().exec().files().resume_size() > 0)
     return;
   // It has run past its limit, and its node could neither stop nor watch it.
