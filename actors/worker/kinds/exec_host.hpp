@@ -656,8 +656,9 @@ struct exec_host_state {
 };
 
 /// Runs commands through the launcher. It writes small files in the data
-/// folder, so spawn it with `caf::detached` outside of tests. Only its threads
-/// sync: on a busy disk that takes seconds, and signals would be late.
+/// folder, so spawn it with `caf::detached` outside of tests. Except for
+/// `probe_disk`, only its threads sync: on a busy disk that takes seconds, and
+/// signals would be late.
 /// @param self The actor itself.
 exec_host_actor::behavior_type
 exec_host(observed_pointer<exec_host_actor, exec_host_state> self,
