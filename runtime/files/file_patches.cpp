@@ -5,6 +5,7 @@
 
 #include "runtime/files/file_object.hpp"
 #include "runtime/files/manifest.hpp"
+#include "runtime/key_codec.hpp"
 
 #define XXH_INLINE_ALL
 #include <xxhash.h>
@@ -56,8 +57,7 @@ std::vector<byte_range> ranges_of(block_set blocks, uint32_t size) {
 
 std::string patch_header(block_set blocks) {
   std::string out;
-  for (auto shift = max_blocks_in_chunk; shift > 0;)
-    out += static_cast<char>(blocks >> (shift -= 8));
+  append_big_endian(out, blocks);
   return out;
 }
 

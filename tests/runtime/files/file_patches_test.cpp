@@ -41,6 +41,7 @@ CAF_TEST(a patch replaces its blocks and its result is verified) {
     std::string out(file.size(), old);
     return chunk.apply(chunk.patches.at(0), data, out) ? out : "refused";
   };
+  CAF_CHECK(patch_header(0x0105) == std::string(6, '\0') + "\x01\x05");
   CAF_CHECK(result_of('o', patch) == wanted);
   CAF_CHECK(result_of('x', patch) == "refused");
   CAF_CHECK(result_of('o', patch + 'n') == "refused");
