@@ -90,6 +90,7 @@ std::string check_old_folder(context& ctx, const proto::ChangeRequest& x) {
 
 /// A change whose answer has not been printed yet.
 struct begun_change {
+  std::string id;
   client::call_ptr call;
   std::string warning;
 };
@@ -114,32 +115,52 @@ exit_code print_answer(context& ctx, const proto::ChangeRequest& request,
   return exit_code::success;
 }
 
+bool stops_the_rest(exit_code x) {
+  return x != exit_code::success && x != exit_code::refused;
+}
+
+/// Prints the answers in order, and returns the code of the last failure.
+exit_code print_answers(context& ctx, const proto::ChangeRequest& request,
+                        const std::vector<begun_change>& xs, bool json) {
+  auto code = exit_code::success;
+  for (size_t i = 0; i < xs.size() && !stops_the_rest(code); ++i) {
+    if (auto own = print_answer(ctx, request, xs[i], json);
+        own != exit_code::success)
+      code = own;
+    if (stops_the_rest(code) && i + 1 < xs.size())
+      ctx.complain("the tasks from " + printable(xs[i].id) + " to "
+                   + printable(xs.back().id) + " may have been changed");
+  }
+  return code;
+}
+
 /// Changes the tasks, many at a time; a refusal does not stop the rest.
 exit_code change_options(context& ctx, const proto::ChangeRequest& what,
                          const std::vector<std::string>& ids, bool json) {
   auto code = exit_code::success;
-  auto continues_after = [&](exit_code own) {
-    code = own == exit_code::success ? code : own;
-    return code == exit_code::success || code == exit_code::refused;
+  auto record = [&](exit_code own) {
+    if (own != exit_code::success && !stops_the_rest(code))
+      code = own;
   };
   local_inputs files;
   // The first answer shows that there is a connection to send the others on.
-  for (size_t at = 0, n = 1; at < ids.size(); n = max_begun_changes) {
+  for (size_t at = 0, n = 1; at < ids.size() && !stops_the_rest(code);
+       n = max_begun_changes) {
     std::vector<begun_change> begun;
-    for (auto end = std::min(at + n, ids.size()); at < end; ++at) {
+    for (auto end = std::min(at + n, ids.size());
+         at < end && !stops_the_rest(code); ++at) {
       proto::Request request;
       auto& x = *request.mutable_change() = what;
       x.set_key(make_idempotency_key());
       x.set_id(ids[at]);
       auto warning = check_old_folder(ctx, x);
-      if (auto sent = send_files(ctx, files, x); sent == exit_code::success)
-        begun.push_back({ctx.cluster().begin(std::move(request)), warning});
-      else if (!continues_after(sent))
-        return code;
+      if (auto sent = send_files(ctx, files, x); sent != exit_code::success)
+        record(sent);
+      else
+        begun.push_back(
+          {ids[at], ctx.cluster().begin(std::move(request)), warning});
     }
-    for (auto& x : begun)
-      if (!continues_after(print_answer(ctx, what, x, json)))
-        return code;
+    record(print_answers(ctx, what, begun, json));
   }
   if (code == exit_code::success)
     warn_of_nodes(ctx, what.change().values(), false);
