@@ -30,13 +30,13 @@ constexpr uint64_t max_small_chunked_tree_bytes = uint64_t{256} << 20;
 constexpr int max_part_repeats = 2;
 
 std::vector<proto::Request>
-commit_requests(const std::vector<proto::FileObject>& xs) {
+commit_requests(const std::vector<proto::FileObject>& xs, bool is_relayed) {
   std::vector<proto::FileObject> rows;
   for (auto& x : xs) {
     rows.emplace_back().set_id(x.id());
     rows.back().set_size(x.size());
   }
-  return store_requests(std::move(rows), false);
+  return store_requests(std::move(rows), is_relayed);
 }
 
 uint64_t random_upload_number() {
@@ -137,9 +137,9 @@ result<> object_writer::put_chunks(std::vector<proto::FileObject> xs) {
   if (writes_to_bucket()) {
     done = upload(xs);
   } else if (terms_.takes_parts()) {
-    auto large = std::stable_partition(xs.begin(), xs.end(), [](auto& x) {
-      return x.size() <= small_chunk_bytes;
-    });
+    auto most = is_relayed() ? max_message_data : small_chunk_bytes;
+    auto large = std::stable_partition(
+      xs.begin(), xs.end(), [most](auto& x) { return x.size() <= most; });
     done = send_in_parts(
       {std::make_move_iterator(large), std::make_move_iterator(xs.end())});
     xs.erase(large, xs.end());
@@ -148,7 +148,7 @@ result<> object_writer::put_chunks(std::vector<proto::FileObject> xs) {
 }
 
 result<> object_writer::send_in_parts(std::vector<proto::FileObject> xs) {
-  auto requests = commit_requests(uncommitted_);
+  auto requests = commit_requests(uncommitted_, is_relayed());
   std::ranges::move(part_requests(xs), std::back_inserter(requests));
   auto earlier = std::exchange(uncommitted_, std::move(xs));
   auto done = ask(std::move(requests));
@@ -166,7 +166,7 @@ object_writer::repeat_parts(const std::vector<proto::FileObject>& xs) const {
   for (auto round = 1;; ++round) {
     auto done = ask(part_requests(xs));
     if (done)
-      done = ask(commit_requests(xs));
+      done = ask(commit_requests(xs, is_relayed()));
     if (done)
       return ok();
     if (done.error().code != ec::not_found || round == max_part_repeats)
@@ -189,6 +189,10 @@ const proto::Bucket& object_writer::bucket() const {
 bool object_writer::writes_to_bucket() const {
   return terms_.has_folder() ? bucket().folder() == how_->shared_folder
                              : terms_.has_bucket() && !how_->keys.empty();
+}
+
+bool object_writer::is_relayed() const {
+  return (terms_.has_bucket() || terms_.has_folder()) && !writes_to_bucket();
 }
 
 result<std::vector<std::string>>
@@ -220,9 +224,7 @@ result<> object_writer::upload(std::vector<proto::FileObject>& xs) const {
 }
 
 result<> object_writer::send(std::vector<proto::FileObject> xs) const {
-  auto is_relayed
-    = (terms_.has_bucket() || terms_.has_folder()) && !writes_to_bucket();
-  COPPICE_TRY(ask(store_requests(std::move(xs), is_relayed)));
+  COPPICE_TRY(ask(store_requests(std::move(xs), is_relayed())));
   return ok();
 }
 

@@ -63,6 +63,9 @@ private:
 
   bool writes_to_bucket() const;
 
+  /// Returns whether a manager passes the chunks on to a bucket.
+  bool is_relayed() const;
+
   /// Restarts the grace period of *ids*, and returns those that the store does
   /// not have.
   result<std::vector<std::string>> touch(const std::vector<std::string>& ids);

@@ -181,7 +181,7 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
                             && policy.max_tree_bytes == policy.max_own_bytes);
   stored.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
                                     : policy.grace.count());
-  stored.set_takes_parts(policy.takes_parts());
+  stored.set_takes_parts(policy.has_chunk_files);
   stored.set_takes_patches(policy.takes_patches);
   if (!stored.bucket().folder().empty())
     stored.set_allocated_folder(stored.release_bucket());

@@ -27,7 +27,7 @@ struct file_policy {
   /// Where new chunks are stored; absent: on the managers.
   std::optional<proto::Bucket> bucket{};
 
-  /// Whether managers keep large chunks as files.
+  /// Whether managers keep large chunks as files, and so take them in parts.
   bool has_chunk_files = false;
 
   /// Limits no upload, but how long results are kept; see `space_to_free`.
@@ -35,11 +35,6 @@ struct file_policy {
 
   /// For 0.13. False while the cluster can go back to it.
   bool takes_patches = true;
-
-  /// Returns whether uploaders may send a large chunk in several parts.
-  bool takes_parts() const {
-    return has_chunk_files && !bucket;
-  }
 };
 
 /// The options `files.max_size` and `files.max_total`; absent: "auto".

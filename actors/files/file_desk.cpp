@@ -88,8 +88,13 @@ void keep_inputs_of_run(const file_access& how, const proto::FlowRun& run,
                       *x.mutable_trigger()->mutable_task());
 }
 
-result<proto::Reply> relay_chunks(file_access how,
-                                  const proto::StoreFilesCommand& x) {
+/// @param chunks Has the parts of those objects that come without data.
+result<proto::Reply> relay_chunks(file_access how, proto::StoreFilesCommand x,
+                                  const manager_chunks_ptr& chunks,
+                                  uint64_t upload) {
+  for (auto& y : *x.mutable_objects())
+    if (y.data().size() < y.size())
+      *y.mutable_data() = COPPICE_TRY(chunks->folder.take_parts(y, upload));
   how.uploader = x.uploader();
   how.shared_folder = x.bucket().folder();
   auto to = COPPICE_TRY(object_writer::open(how));
@@ -218,13 +223,16 @@ caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
 caf::result<proto::Reply>
 file_desk_state::write_part(proto::StoreFilesRequest& x,
                             const file_policy& policy) {
-  if (!policy.takes_parts())
+  if (!policy.has_chunk_files)
     return refusal(store_has_changed());
   if (x.part().data().size() > max_message_data || x.upload() == 0)
     return refusal(ec::invalid_argument, "a part of a chunk is invalid");
   proto::ChunksRequest request;
   request.set_upload(x.upload());
   request.add_parts()->Swap(x.mutable_part());
+  // A chunk for a bucket is only put together here.
+  if (policy.bucket)
+    request.set_member(options.chunks->cluster.with(&chunk_cluster::self));
   auto promise = self->make_response_promise<proto::Reply>();
   ask_managers(std::move(request), promise, [promise](auto&) mutable {
     proto::Reply out;
@@ -243,14 +251,12 @@ file_desk_state::store_objects(proto::Command x, uint64_t upload,
       return refusal(
         ec::invalid_argument,
         "a request that uploads chunks to a bucket must contain nothing else");
-    if (std::ranges::any_of(y.objects(),
-                            [](auto& z) { return z.data().size() < z.size(); }))
-      return refusal(store_has_changed());
-    return relay([y, to = options.troubles](auto& how) {
-      auto out = relay_chunks(how, y);
-      report_upload_outcome(*to, out ? result<>{ok()} : out.error());
-      return out;
-    });
+    return relay(
+      [y, upload, chunks = options.chunks, to = options.troubles](auto& how) {
+        auto out = relay_chunks(how, y, chunks, upload);
+        report_upload_outcome(*to, out ? result<>{ok()} : out.error());
+        return out;
+      });
   }
   if (auto okay
       = options.chunks ? options.chunks->folder.check_free_disk_space(0) : ok();
@@ -258,7 +264,7 @@ file_desk_state::store_objects(proto::Command x, uint64_t upload,
     return refusal(okay.error());
   auto promise = self->make_response_promise<proto::Reply>();
   auto files
-    = policy.takes_parts()
+    = policy.has_chunk_files
         ? take_chunk_files(y, upload != 0 ? upload : upload_id_generator() | 1,
                            store->clock().at(self->clock().now()))
         : std::nullopt;

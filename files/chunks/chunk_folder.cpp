@@ -41,6 +41,15 @@ result<std::string> read_chunk_range(const std::filesystem::path& path,
   return data ? std::move(data.value()) : std::string{};
 }
 
+result<std::string> read_draft(const std::filesystem::path& path,
+                               const proto::FileObject& x) {
+  auto data = COPPICE_TRY(read_chunk_range(path, 0, x.size() + 1));
+  if (!is_whole(x, data))
+    return error{ec::not_found,
+                 "parts of a chunk were lost or damaged in transit"};
+  return data;
+}
+
 } // namespace
 
 std::string chunk_subfolder(unsigned number) {
@@ -78,10 +87,7 @@ result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
         || chunk.size() > large_chunk_bytes)
       return error{ec::invalid_argument, "a chunk is invalid"};
     auto draft = draft_of(chunk.id(), x.upload());
-    auto data = COPPICE_TRY(read_chunk_range(draft, 0, chunk.size() + 1));
-    if (!is_whole(chunk, data))
-      return error{ec::not_found,
-                   "parts of a chunk were lost or damaged in transit"};
+    auto data = COPPICE_TRY(read_draft(draft, chunk));
     if (!is_chunk_file(chunk))
       set_sums(chunk, data);
     COPPICE_TRY(publish(draft, chunk));
@@ -90,6 +96,16 @@ result<proto::ChunksReply> chunk_folder::write(const proto::ChunksRequest& x) {
   }
   for (auto& folder : folders)
     COPPICE_TRY(sync_folder(folder));
+  return out;
+}
+
+result<std::string> chunk_folder::take_parts(const proto::FileObject& x,
+                                             uint64_t upload) {
+  if (!is_object_id(x.id(), object_kind::chunk))
+    return error{ec::invalid_argument, "a chunk is invalid"};
+  auto draft = draft_of(x.id(), upload);
+  auto out = read_draft(draft, x);
+  ::unlink(draft.c_str());
   return out;
 }
 

@@ -48,6 +48,11 @@ public:
   ///          are missing or wrong.
   result<proto::ChunksReply> write(const proto::ChunksRequest& x);
 
+  /// Removes the parts that `write` has got of a chunk, and returns them
+  /// joined.
+  /// @returns `not_found` if some are missing or wrong.
+  result<std::string> take_parts(const proto::FileObject& x, uint64_t upload);
+
   /// Stores a whole chunk durably.
   /// @pre `is_whole(x, data)`
   result<> put(const proto::FileObject& x, std::string_view data);

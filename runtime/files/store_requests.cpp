@@ -29,7 +29,7 @@ std::vector<proto::Request> store_requests(std::vector<proto::FileObject> xs,
   batch_room room{{is_relayed ? 64 : max_message_objects, max_message_data}};
   std::vector<proto::Request> requests;
   for (auto& x : xs) {
-    if (room.begins_batch(x.data().size()))
+    if (room.begins_batch(is_relayed ? x.size() : x.data().size()))
       requests.emplace_back();
     *requests.back().mutable_store_files()->add_objects() = std::move(x);
   }

@@ -149,6 +149,14 @@ def check_one_command(trial):
         assert trial.fetch(f"{task}/content?path=out") == data + f"{worker}\n".encode()
 
 
+def check_relayed_chunks(trial):
+    """A worker without keys writes large chunks to the bucket, and leaves no parts on the managers."""
+    if trial.s3:
+        before = chunks_in(trial.s3)
+        trial.shell("head -c 9M /dev/urandom >o", "--wait", "--node=w2", "--output=o")
+        assert 3 <= len(chunks_in(trial.s3) - before) < 9 and not list(trial.folder.glob("**/chunks/incoming/*"))
+
+
 def check_local_edit(trial):
     """An input that comes back untouched does not undo an edit."""
     (trial.home / "job/code").write_text("old")
@@ -325,8 +333,8 @@ def main():
             for node in trial.nodes:
                 node.start()
             eventually(lambda: trial.run("run", "--wait", "--", "true").returncode == 0, "the cluster")
-            for check in (check_one_command, check_local_edit, check_kept_edits, check_mistakes, check_long_list,
-                          check_checkpoint, check_store_away, check_kills, check_restore):
+            for check in (check_one_command, check_relayed_chunks, check_local_edit, check_kept_edits, check_mistakes,
+                          check_long_list, check_checkpoint, check_store_away, check_kills, check_restore):
                 print(check.__doc__, flush=True)
                 check(trial)
         except BaseException:
