@@ -15,6 +15,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <deque>
 #include <iterator>
 #include <ranges>
 #include <system_error>
@@ -101,15 +102,13 @@ public:
       return x.entry.path();
     };
     // Sort pointers, because moving an entry costs much more.
-    auto order = out_.files | std::views::transform([](auto& x) { return &x; })
+    auto order = found_ | std::views::transform([](auto& x) { return &x; })
                  | std::ranges::to<std::vector>();
     std::ranges::stable_sort(
       order, {}, [&](auto* x) -> auto& { return path(*x); });
-    std::vector<scanned_file> sorted;
-    sorted.reserve(order.size());
+    out_.files.reserve(order.size());
     for (auto* x : order)
-      sorted.push_back(std::move(*x));
-    out_.files = std::move(sorted);
+      out_.files.push_back(std::move(*x));
     auto clash = std::ranges::adjacent_find(out_.files, [](auto& x, auto& y) {
       return x.entry.path() == y.entry.path() && x.stamp.inode != y.stamp.inode
              && x.entry.kind() != proto::FileEntry::LINK
@@ -186,7 +185,7 @@ private:
       return ok();
     if (rules_.owner && info.st_uid != *rules_.owner)
       return unreadable_source_error(x, "it does not belong to worker.user");
-    if (out_.files.size() >= max_manifest_entries)
+    if (found_.size() >= max_manifest_entries)
       return too_many_files();
     proto::FileEntry entry;
     entry.set_path(x.name);
@@ -205,7 +204,7 @@ private:
                             : "it is neither a regular file nor a folder");
     }
     if (!x.name.empty())
-      out_.files.push_back(
+      found_.push_back(
         {std::move(entry), std::move(x.from),
          stamp_of(info, rules_.with_ctime && S_ISREG(info.st_mode))});
     return ok();
@@ -239,6 +238,9 @@ private:
 
   /// Folders whose contents have not been scanned yet.
   std::vector<file_source> folders_;
+
+  /// In the order of the walk.
+  std::deque<scanned_file> found_;
 
   file_scan out_;
 };

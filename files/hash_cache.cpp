@@ -56,11 +56,9 @@ bool has_reliable_times(const std::filesystem::path& file) {
 }
 
 const proto::FileEntry* hash_cache::find(const scanned_file& x) {
-  struct stat info {};
-  if (how_.folder.empty() || ::stat(x.from.c_str(), &info) != 0
-      || !x.stamp.matches(info))
+  auto& stamp = x.stamp;
+  if (how_.folder.empty() || stamp.changed_ns == 0)
     return nullptr;
-  auto stamp = stamp_of(info, true);
   auto [device, is_new] = reliable_devices_.try_emplace(stamp.device);
   if (is_new)
     device->second = how_.is_reliable(x.from);
@@ -88,6 +86,10 @@ void hash_cache::add(const scanned_file& x, const proto::FileEntry& read) {
   auto& entry = to.by_inode[x.stamp.inode] = read;
   entry.set_path(cached_path_of(found.mapped()));
   to.is_changed = true;
+}
+
+bool hash_cache::has_spared(const scanned_file& x) const {
+  return settled_.contains({x.stamp.device, x.stamp.inode});
 }
 
 void hash_cache::save() {

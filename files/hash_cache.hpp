@@ -38,11 +38,15 @@ public:
 
   /// Returns an entry with the chunks of *x*, which the store may have lost;
   /// null if they are unknown. Call it before the file is read.
+  /// @param x Is known only if it was scanned `with_ctime`.
   const proto::FileEntry* find(const scanned_file& x);
 
   /// Remembers the chunks in *read*, unless `find` has seen that the file could
   /// still change without getting another ctime.
   void add(const scanned_file& x, const proto::FileEntry& read);
+
+  /// Returns whether *x* was found, and not read after all.
+  bool has_spared(const scanned_file& x) const;
 
   void save();
 

@@ -24,6 +24,11 @@ std::optional<std::string> ask_git(const fs::path& folder,
   return output_of_program(std::move(words));
 }
 
+/// Returns *x* up to its last slash. `parent_path` would cost more than a stat.
+std::string folder_part_of(const fs::path& x) {
+  return x.native().substr(0, x.native().rfind('/') + 1);
+}
+
 /// Splits the output of `git ls-files -z`.
 std::vector<fs::path> paths_in(const std::string& text) {
   std::vector<fs::path> out;
@@ -36,11 +41,13 @@ std::vector<fs::path> paths_in(const std::string& text) {
 } // namespace
 
 std::optional<bool> git_listing::decide(const fs::path& path) {
-  auto [folder, is_new] = real_folders_.try_emplace(path.parent_path());
+  auto [folder, is_new] = real_folders_.try_emplace(folder_part_of(path));
   if (std::error_code ignored; is_new) {
-    folder->second = fs::canonical(folder->first / ".", ignored);
+    folder->second = fs::canonical(folder->first + '.', ignored);
     include(folder->second);
   }
+  if (decisions_.empty())
+    return std::nullopt;
   auto found = decisions_.find(folder->second / path.filename());
   return found == decisions_.end() ? std::nullopt
                                    : std::optional{found->second};
@@ -49,7 +56,7 @@ std::optional<bool> git_listing::decide(const fs::path& path) {
 bool git_listing::is_ignored_without_git(const fs::path& path, bool is_folder) {
   if (patterns_.empty())
     return false;
-  auto real = real_folders_[path.parent_path()] / path.filename();
+  auto real = real_folders_[folder_part_of(path)] / path.filename();
   for (auto top = real; top.has_relative_path();) {
     top = top.parent_path();
     if (auto found = patterns_.find(top); found != patterns_.end())

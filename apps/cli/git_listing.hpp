@@ -46,7 +46,7 @@ private:
   void add_ignored(const std::filesystem::path& folder);
 
   /// The real path of each folder that `decide` has seen.
-  std::map<std::filesystem::path, std::filesystem::path> real_folders_;
+  std::map<std::string, std::filesystem::path> real_folders_;
   std::set<std::filesystem::path> listed_folders_;
   std::map<std::filesystem::path, bool> decisions_;
   std::string failed_folder_;

@@ -68,6 +68,7 @@ result<file_scan> scan_input(const std::string& path,
                              std::vector<const ignore_rules*> listed) {
   scan_rules rules{{of.excludes().begin(), of.excludes().end()}};
   rules.excludes.emplace_back(".git");
+  rules.with_ctime = true;
   auto sources = find_sources(base, path, rules);
   if (sources.empty())
     return usage_error(

@@ -51,9 +51,11 @@ error error_for_input(const proto::ExecPayload& exec, const proto::FileInput& x,
   return {why.code, key + " " + quote(x.path()) + ": " + why.message};
 }
 
-void warn_of_grown_files(context& ctx, const std::vector<scanned_file>& xs) {
+void warn_of_grown_files(context& ctx, const std::vector<scanned_file>& xs,
+                         const hash_cache& hashes) {
   for (auto& x : xs)
     if (struct stat file_info{}; x.entry.kind() == proto::FileEntry::FILE
+                                 && !hashes.has_spared(x)
                                  && ::stat(x.from.c_str(), &file_info) == 0
                                  && file_info.st_size > x.stamp.size)
       ctx.complain("warning: " + quote(x.entry.path())
@@ -152,7 +154,7 @@ exit_code local_inputs::store(context& ctx, proto::TaskSpec& x,
         [&] { return store_files(transfer.access(), known.files, &hashes); });
       if (!stored)
         return transfer.fail(error_for_input(x.exec(), y, stored.error()));
-      warn_of_grown_files(ctx, known.files);
+      warn_of_grown_files(ctx, known.files, hashes);
       known = {{}, stored.value().tree.id()};
     }
     y.set_tree(known.tree);

@@ -39,7 +39,9 @@ proto::FileObject make_object(object_kind kind, std::string data) {
 
 bool is_object_id(std::string_view id) {
   return id.size() == 65 && (id[0] == 'c' || id[0] == 'p' || id[0] == 't')
-         && id.find_first_not_of("0123456789abcdef", 1) == id.npos;
+         && std::ranges::all_of(id.substr(1), [](char c) {
+              return (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
+            });
 }
 
 bool is_object_id(std::string_view id, object_kind kind) {

@@ -29,8 +29,12 @@ struct hash_fixture {
     how.on_progress = [&](uint64_t, uint64_t all) { out = all; };
     hash_cache hashes{{cache, wall_clock_ms() + later_ms,
                        [this](auto&) { return is_reliable; }}};
-    auto files = unwrap(scan_files({{in, ""}}, {})).files;
+    auto files = unwrap(scan_files({{in, ""}}, {.with_ctime = true})).files;
     auto tree = unwrap(store_files(how, files, &hashes)).tree.id();
+    uint64_t unspared = 0;
+    for (auto& x : files)
+      unspared += hashes.has_spared(x) ? 0 : x.entry.size();
+    CAF_CHECK_EQUAL(unspared, out);
     auto uncached = unwrap(memory_cluster{}.store(in)).tree.id();
     CAF_CHECK_EQUAL(tree, uncached);
     return out;
