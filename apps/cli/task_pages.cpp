@@ -3,9 +3,8 @@
 
 #include "apps/cli/task_pages.hpp"
 
-#include "runtime/request/request_rules.hpp"
-
 #include <algorithm>
+#include <cstdint>
 #include <utility>
 
 namespace coppice {
@@ -20,7 +19,7 @@ cli_result<proto::Reply> find_tasks(context& ctx, proto::Request request,
   };
   do {
     list.set_limit(
-      static_cast<uint32_t>(std::min<size_t>(missing(), max_page_tasks)));
+      static_cast<uint32_t>(std::min<size_t>(missing(), UINT32_MAX)));
     out = COPPICE_TRY(ctx.ask(request));
     for (auto& x : *out.mutable_list()->mutable_tasks())
       *found.Add() = std::move(x);

@@ -185,8 +185,9 @@ std::chrono::milliseconds pause_after(const proto::Request& x,
 }
 
 uint32_t page_limit(const proto::ListRequest& x) {
-  return x.limit() == 0 ? default_page_tasks
-                        : std::min(x.limit(), max_page_tasks);
+  // Each page of a run's jobs costs as much as reading its whole flow.
+  auto most = x.of().empty() ? max_page_tasks : 5 * max_page_tasks;
+  return x.limit() == 0 ? default_page_tasks : std::min(x.limit(), most);
 }
 
 result<> select_failed(proto::ListRequest& x) {

@@ -62,6 +62,9 @@ CAF_TEST(a page has what was asked for within limits) {
     x.set_limit(asked);
     CAF_CHECK_EQUAL(page_limit(x), got);
   }
+  x.set_of("1.1.1");
+  x.set_limit(UINT32_MAX);
+  CAF_CHECK_EQUAL(page_limit(x), 5'000u);
 }
 
 CAF_TEST(what may do more the second time is not repeated) {
