@@ -4,9 +4,8 @@
 
 import os
 import pathlib
-import resource
 
-from processes import Failure, output_of, threads_below
+from processes import Failure, output_of, processor_seconds
 
 FLOW = """flow = "bench/pipeline"
 [defaults]
@@ -53,14 +52,6 @@ rule c:
     output: "c/{sample}"
     shell: "cat {input} >{output}"
 """
-
-
-def processor_seconds(servers: list[int]) -> float:
-    """Returns the time of the servers with all their descendants, living or ended, and of the ended commands."""
-    ended = resource.getrusage(resource.RUSAGE_CHILDREN)
-    processes = {x.parent.parent for pid in servers for x in threads_below(pid)}
-    ticks = sum(int(x) for folder in processes for x in (folder / "stat").read_text().rpartition(")")[2].split()[11:15])
-    return ended.ru_utime + ended.ru_stime + ticks / os.sysconf("SC_CLK_TCK")
 
 
 def three_runs(count: int, servers: list[int], *command: object) -> list[float]:

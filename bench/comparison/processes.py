@@ -6,6 +6,7 @@ import collections
 import contextlib
 import os
 import pathlib
+import resource
 import socket
 import subprocess
 import time
@@ -85,6 +86,19 @@ def threads_below(pid: int) -> Iterator[pathlib.Path]:
         with contextlib.suppress(FileNotFoundError, ProcessLookupError):
             for child in (thread / "children").read_text().split():
                 yield from threads_below(int(child))
+
+
+def processor_seconds(servers: list[int]) -> float:
+    """Returns the time of the servers with all their descendants, living or ended, and of the ended commands."""
+    ended, ticks = resource.getrusage(resource.RUSAGE_CHILDREN), 0
+    for folder in {x.parent.parent for pid in servers for x in threads_below(pid)}:
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            ticks += sum(map(int, (folder / "stat").read_text().rpartition(")")[2].split()[11:15]))
+    return ended.ru_utime + ended.ru_stime + ticks / os.sysconf("SC_CLK_TCK")
+
+
+def loopback_bytes() -> int:
+    return int(pathlib.Path("/proc/net/dev").read_text().partition(" lo:")[2].split()[0])
 
 
 def usage_of(pid: int) -> dict[str, tuple[int, int]]:

@@ -43,6 +43,15 @@ MEASURES = [
     Measure("pipeline", "300 samples, 3 steps: CPU s"),
     Measure("pipeline", "again, unchanged", place=1),
     Measure("pipeline", "again, one sample changed", place=2),
+    Measure("edit", "edit 1 of 10,000 files: CPU ms"),
+    Measure("piece", "a piece, 1 read-only file: CPU ms"),
+    Measure("readonly", "the same, 10,000 files", plain="piece"),
+    Measure("save", "save 1 % of 512 MiB: CPU ms"),
+    Measure("save", "% of the file that it sends", place=1),
+    Measure("fetch", "get 4,000 outputs: CPU ms"),
+    Measure("get", "the same from Python", plain="fetch"),
+    Measure("bucket", "to a slow bucket, files/s", True),
+    Measure("bucket", "from it, files/s", True, place=1),
     Measure("large", "3 copies of 1 GiB: GiB written"),
     Measure("large", "their processor time, s", place=1),
     Measure("large", "storing them, MB/s", True, place=2),
@@ -53,6 +62,8 @@ MEASURES = [
     Measure("array", "50 that share 50 MB, s"),
     Measure("call", "one call, ms"),
     Measure("pooled", "with max_workers: one call, ms"),
+    Measure("numpy", "a call with numpy: CPU ms"),
+    Measure("values", "network crossings of a result"),
     Measure("imports", "200 calls, an import of 3 s, s"),
     Measure("sbatch", "200 calls of sbatch, s"),
     Measure("elements", "an array of 200 jobs, s"),
@@ -71,7 +82,7 @@ class Row(NamedTuple):
 
 def rows_of(results: Results) -> Iterator[Row]:
     for x in (x for x in MEASURES if x.work in results):
-        others = {"secure": "one manager", "shards": "one shard"}
+        others = {"secure": "one manager", "shards": "one shard", "readonly": "one file", "get": "`coppice get`"}
         plain = "bare commands" if x.plain == "commands" else others.get(x.work, "one product")
         systems = results[x.work] | ({plain: results[x.plain][OURS]} if x.plain in results else {})
         for name, rounds in systems.items():

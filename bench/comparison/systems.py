@@ -12,6 +12,8 @@ import random
 import time
 from collections.abc import Callable, Iterator
 
+from bucket_work import bucket_in_coppice, bucket_in_rclone, slow_bucket
+from change_work import edit_and_run, milliseconds_of, save_in_coppice, save_in_rsync, small_files
 from file_work import large_in_coppice, large_in_restic, large_in_rsync, small_in_coppice
 from pipeline_work import pipeline_in_coppice, pipeline_in_snakemake
 from processes import figures_of, free_port, idle_cost, output_of, seconds_of, server
@@ -21,9 +23,16 @@ TASKS = 200_000
 STARTS = 100
 COMMANDS = 2_000
 LARGE_MIB = 1_024
-CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 30, "pooled": 200, "imports": 200}
+CALLS = {"tiny": 2_000, "pandas": 200, "array": 50, "call": 200, "pooled": 200, "numpy": 500, "imports": 200}
+VALUE_MIB = 16
+FILES = 10_000
+PIECES = 2_000
+STATE_MIB = 512
+OUTPUTS = 4_000
+OBJECTS = 1_000
 JOBS = 200
 SAMPLES = 300
+PYTHON = "env", f"PYTHONPATH={pathlib.Path(__file__).resolve().parents[2]}/sdk/python", "/usr/bin/python3"
 SLURM_WORK = pathlib.Path(__file__).resolve().with_name("slurm_work.sh")
 SLURM_WORKS = "sbatch", "elements"
 
@@ -49,10 +58,9 @@ class Setup:
         return figures_of(self.build / "bench/comparison" / driver, self.count(count), "--work", work, *options)
 
 
-def map_in_python(setup: Setup, system: str, work: str) -> list[float]:
-    here = pathlib.Path(__file__).resolve().parent
-    return figures_of("env", f"PYTHONPATH={here.parents[1]}/sdk/python", "/usr/bin/python3", here / "python_work.py",
-                      system, work, setup.count(CALLS[work]), SLOTS)
+def map_in_python(setup: Setup, system: str, work: str, *servers: int) -> list[float]:
+    return figures_of(*PYTHON, pathlib.Path(__file__).resolve().with_name("python_work.py"), system, work,
+                      setup.count(CALLS.get(work, VALUE_MIB)), SLOTS, *servers)
 
 
 def version_of(program: object) -> Callable[[], str]:
@@ -65,12 +73,12 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
                                    "--binary", binary)
 
     @contextlib.contextmanager
-    def node(http: int = 0, port: int = 0) -> Iterator[tuple[int, Callable[..., float]]]:
+    def node(http: int = 0, port: int = 0, *more: str) -> Iterator[tuple[int, Callable[..., float]]]:
         port = port or free_port()
         run = functools.partial(seconds_of, binary, "run", f"--connect=127.0.0.1:{port}", "--quiet", "--wait")
         with server(port, binary, "node", "--node.id=bench", "--node.roles=manager,worker,gateway", "--data.dir=data",
                     f"--node.listen=127.0.0.1:{port}", f"--http.listen=127.0.0.1:{http}",
-                    "--http.dashboard=127.0.0.1:0", f"--worker.slots={SLOTS}", "--storage.reserve=1MiB") as pid:
+                    "--http.dashboard=127.0.0.1:0", f"--worker.slots={SLOTS}", "--storage.reserve=1MiB", *more) as pid:
             run("--patience=60s", "--", "/bin/true")
             yield pid, run
 
@@ -87,8 +95,47 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         return work
 
     def calls(work: str) -> list[float]:
-        with node(http := free_port()):
-            return map_in_python(setup, f"http://127.0.0.1:{http}", work)
+        with node(http := free_port()) as (pid, _):
+            return map_in_python(setup, f"http://127.0.0.1:{http}", work, pid)
+
+    def client(port: int) -> tuple[object, ...]:
+        return "env", f"XDG_CACHE_HOME={os.getcwd()}/cache", f"COPPICE_ADDRESS=127.0.0.1:{port}", binary
+
+    def edit() -> list[float]:
+        with node(port=(port := free_port())) as (pid, _):
+            return edit_and_run(setup.count(FILES), [pid], *client(port), "run", "--wait", "--input=project", "--",
+                                "cmp", "project/0/0", os.path.abspath("project/0/0"))
+
+    def readonly(files: int) -> list[float]:
+        small_files("input", files)
+        words, count = ("--readonly-input=input", "--", "/bin/true"), setup.count(PIECES)
+        with node() as (pid, run):
+            run(*words)
+            return [milliseconds_of([pid], lambda: run(f"--split={count}", *words)) / count]
+
+    def save() -> list[float]:
+        http, port, own = free_port(), free_port(), free_port()
+        with (server(port, binary, "node", "--node.id=m", "--node.roles=manager,gateway", "--data.dir=m",
+                     f"--node.listen=127.0.0.1:{port}", f"--http.listen=127.0.0.1:{http}", "--http.dashboard=none",
+                     "--storage.reserve=1MiB") as manager,
+              server(own, binary, "node", "--node.id=w", "--node.roles=worker", "--data.dir=w",
+                     f"--node.listen=127.0.0.1:{own}", f"--worker.managers=127.0.0.1:{port}",
+                     "--storage.reserve=1MiB") as worker):
+            return save_in_coppice(setup.count(STATE_MIB), [manager, worker], http,
+                                   functools.partial(output_of, *client(port)))
+
+    def fetch(from_python: bool) -> list[float]:
+        small_files("made", setup.count(OUTPUTS))
+        with node(http := free_port(), port := free_port()) as (pid, run):
+            run("--name=many", "--output=made", "--", "mv", os.path.abspath("made"), ".")
+            script = f"import coppice; coppice.Client('http://127.0.0.1:{http}').task('many').get(to='to')"
+            command = (*PYTHON, "-c", script) if from_python else (*client(port), "get", "many", "--to=to")
+            return [milliseconds_of([pid], lambda: output_of(*command))]
+
+    def bucket() -> list[float]:
+        with slow_bucket() as url, node(0, port := free_port(), "--files.store=s3://work/coppice",
+                                        f"--files.endpoint={url}", f"--files.keys={os.getcwd()}/keys"):
+            return bucket_in_coppice(setup.count(OBJECTS), functools.partial(output_of, *client(port)))
 
     def jobs(work: str) -> list[float]:
         output_of(binary, "slurm", "link", "bin")
@@ -117,7 +164,9 @@ def coppice(setup: Setup, name: str, binary: pathlib.Path, terms: str) -> System
         "large": lambda: large_in_coppice(binary, setup.count(LARGE_MIB) << 20),
         "small": lambda: small_in_coppice(binary, 10 * setup.count(10_000)),
         "pipeline": pipeline, "failover": driven("failover", 5), "idle": idle,
-        **{x: functools.partial(calls, x) for x in CALLS},
+        "edit": edit, "piece": lambda: readonly(1), "readonly": lambda: readonly(setup.count(FILES)), "save": save,
+        "fetch": lambda: fetch(False), "get": lambda: fetch(True), "bucket": bucket,
+        **{x: functools.partial(calls, x) for x in (*CALLS, "values")},
         **{x: functools.partial(jobs, x) for x in SLURM_WORKS}})
 
 
@@ -183,8 +232,13 @@ def peers(setup: Setup) -> list[System]:
         System("Snakemake", version_of("snakemake"), f"`--cores {SLOTS} --scheduler greedy`, in one local folder. It "
                "syncs nothing, and copies no files.",
                {"pipeline": lambda: pipeline_in_snakemake(SLOTS, setup.count(SAMPLES))}),
-        System("rsync", version_of("rsync"), "`rsync --fsync` to three local folders. Nothing is named by its hash.",
-               {"large": lambda: large_in_rsync(setup.count(LARGE_MIB) << 20)}),
+        System("rsync", version_of("rsync"), "To local folders: `-a` after an edit, where it runs no task; otherwise "
+               "`--fsync`, and for a save `--inplace --no-whole-file`. Nothing is named by its hash.",
+               {"large": lambda: large_in_rsync(setup.count(LARGE_MIB) << 20),
+                "edit": lambda: edit_and_run(setup.count(FILES), [], "rsync", "-a", "project/", "mirror/"),
+                "save": lambda: save_in_rsync(setup.count(STATE_MIB))}),
+        System("rclone", version_of("rclone"), "`copy --transfers=128`, one request for each file. It runs no task.",
+               {"bucket": lambda: bucket_in_rclone(setup.count(OBJECTS))}),
         System("restic", lambda: output_of("restic", "version").partition(" compiled")[0],
                "Three local repositories, without compression. It also encrypts.",
                {"large": lambda: large_in_restic(setup.count(LARGE_MIB) << 20)}),
