@@ -90,6 +90,14 @@ class PoolTest(ClusterTest):
             pids.append(pid)
         self.assertEqual([pids.index(x) for x in pids], [0, 0, 2, 3])
 
+    def test_a_batched_call_finds_no_file_of_the_one_before(self):
+        def work(x):
+            found = os.path.exists("scratch")
+            if x % 5 == 3:
+                pathlib.Path("scratch").touch()
+            return found
+        self.assertEqual(list(self.pool().map(work, range(12), chunksize=6)), [False] * 12)
+
     def test_some_options_give_each_call_a_process(self):
         for options in {"reuse_processes": False}, {"gpus": 1}, {"key": "k"}, {"output": "o"}, {"delay": 1}:
             self.assertIsNone(self.pool(**options)._tracker.pool)

@@ -90,6 +90,7 @@ class CallRunner:
         self.crash_file = pathlib.Path(home, "crash")
         #: Hashes of the functions that have run here.
         self.warm: set[int] = set()
+        self.folder = WorkFolder(os.path.dirname(home)) if setup["is_default"] else None
 
     def __call__(self, channel: LeaseChannel) -> Json:
         try:
@@ -131,6 +132,8 @@ class CallRunner:
         self.fetch_values(payload["files"])
         order = pickle.loads(remote.read(pickle.loads(base64.b64decode(payload["order"])), str(self.values)))
         batch, function = remote.Batch(order, str(self.values)), hash(order["function"][0])
+        if self.folder:
+            batch.has_left_files = self.folder.has_new_name
         if batch.is_shared:
             enter(None)  # One call must not find the checkpoint of another.
         signal.signal(signal.SIGTERM, channel.stop)
@@ -203,7 +206,6 @@ class PoolProcess:
         self.runner: Runner | None = None
         self.work = CallRunner(setup, home, product)
         self.stop_request = pathlib.Path(os.environ["COPPICE_ATTEMPT_FOLDER"], "checkpoint-wanted")
-        self.folder = WorkFolder(os.path.dirname(home)) if setup["is_default"] else None
 
     def serve(self) -> int:
         signal.signal(signal.SIGTERM, raise_terminated)
@@ -243,9 +245,9 @@ class PoolProcess:
             else:
                 self.report_idle(False)
                 self.run(lease, self.runner)
-                if self.folder and self.folder.has_changed():
+                if (folder := self.work.folder) and folder.has_changed():
                     self.end_runner()  # Its globals may refer to the files.
-                    if not self.folder.reset():
+                    if not folder.reset():
                         break  # The next process gets new copies of the inputs.
             self.active_at = time.monotonic()
 

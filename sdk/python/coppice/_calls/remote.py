@@ -150,6 +150,8 @@ class Batch:
         self.began = time.monotonic()
         #: The name, size and tree of the only result, if it is a separate file, and so not in *outcomes*.
         self.stored: tuple[str, int, str] | None = None
+        #: Returns whether a call has left files that the next one must not find.
+        self.has_left_files: Callable[[], bool] = lambda: False
 
     def run(self, report: Callable[[float], object]) -> None:
         """Runs the calls. *report* gets the percentage done, from which the caller learns which call has crashed."""
@@ -177,7 +179,7 @@ class Batch:
             self.outcomes.append(outcome)
             self.outputs.append(output)
             self.seconds.append(seconds)
-            if is_retried or later_seconds > SHARED_SECONDS or size > SHARED_BYTES:
+            if is_retried or later_seconds > SHARED_SECONDS or size > SHARED_BYTES or self.has_left_files():
                 return
             if self.is_shared:
                 report(100 * len(self.outcomes) / len(self.order["calls"]))
@@ -186,7 +188,7 @@ class Batch:
         """Returns the result of the task, and whether the attempt must fail. Large outcomes go to *file*."""
         timed = self.seconds[1:] or self.seconds
         more = {"outputs": self.outputs if any(self.outputs) else [], "is_cold": len(self.seconds) == 1 and not is_warm,
-                "stored": self.stored}
+                "stored": self.stored, "has_left_files": self.has_left_files()}
         data = pickle.dumps((self.outcomes, sum(timed) / len(timed), time.monotonic() - self.began - sum(self.seconds),
                              more))
         is_inline = len(data) <= INLINE_BYTES

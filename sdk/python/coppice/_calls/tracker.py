@@ -253,6 +253,8 @@ class Tracker:
         """Passes the pickled outcomes of a task to the futures of its calls."""
         outcomes, seconds, start_seconds, more = (*pickle.loads(data), {})[:4]  # Version 0.10 stored three values.
         size, stored = len(data) / len(outcomes), None
+        if more.get("has_left_files"):  # Each batch would end after its first call.
+            series.size = 1
         if more.get("stored"):
             stored = StoredResult(self.gateways, self.sender.template.given["product"], *more["stored"])
             if calls[0].future._is_wanted():

@@ -29,7 +29,14 @@ class WorkFolder:
     """Remembers what a folder contains when it is created."""
 
     def __init__(self, path: str) -> None:
-        self.path, self.inputs = path, dict(scan(path))
+        self.path, self.inputs, self.names = path, dict(scan(path)), {"__pycache__", *os.listdir(path)}
+
+    def has_new_name(self) -> bool:
+        """Looks only at the top, which is cheap enough for each call of a batch."""
+        try:
+            return not self.names.issuperset(os.listdir(self.path))
+        except OSError:
+            return True
 
     def has_changed(self) -> bool:
         try:
