@@ -80,10 +80,9 @@ std::string drain_note(const proto::Node& x, unix_ms now) {
   auto deadline = x.drain_deadline_ms();
   if (deadline == 0)
     return out + ".";
-  return out
-         + (deadline <= now
-              ? ", or is stopped now."
-              : ", or is stopped in " + render_duration(deadline - now) + ".");
+  return out + (x.leased() == 1 ? ", or is stopped " : ", or are stopped ")
+         + (deadline <= now ? "now" : "in " + render_duration(deadline - now))
+         + ".";
 }
 
 std::string render_event(const proto::Event& x) {
