@@ -292,8 +292,10 @@ void command_steps::accept_exit(command_step& step, const process_exit& exit) {
   if (is_success() && (shares_files_ || !is_later_rank_))
     plan_outputs(step);
   if (job_ != command_job::none && job_ != command_job::read_checkpoint) {
-    // No attempt will need the checkpoint, unless the outputs fail.
-    if (is_success() && !is_later_rank_
+    // No attempt will need the checkpoint, unless the outputs fail, or another
+    // rank does.
+    if (is_success()
+        && (!is_rank_ || (!is_later_rank_ && exec.ends_with_first_rank()))
         && (exec.files().outputs().empty() || copies_))
       cancel_job(step);
     step.emit(run_transfers{"storing its checkpoint", true});

@@ -131,6 +131,18 @@ CAF_TEST(a rank that succeeds stores its folder before its outputs) {
   CAF_CHECK(x.reported().step() == CopyRound::STORED && !x.is_paused());
 }
 
+CAF_TEST(the success of rank 0 does not cancel a checkpoint of its gang) {
+  running_rank x{0, true};
+  x.tick_after(1h);
+  x.order(CopyRound::PAUSED);
+  x.order(CopyRound::COPYING);
+  CAF_REQUIRE(x.steps->job() != command_job::none);
+  x.exit_with(0);
+  CAF_CHECK(std::ranges::none_of(x.step.actions, [](auto& y) {
+    return std::holds_alternative<command_actions::cancel_job>(y);
+  }));
+}
+
 CAF_TEST(a warning that crosses an exit keeps the success) {
   for (auto has_arrived : {true, false}) {
     running_rank x{0, true};
