@@ -220,9 +220,19 @@ void task_tracker_state::judge(proto::FinishCommand items) {
 }
 
 void task_tracker_state::propose_verdicts(const proto::FinishCommand& items) {
-  propose_ends(items, [this, items](proto::Outcome& outcome) {
-    if (!outcome.has_error())
+  // Only a durable loss may make a node drop its work. It may have returned
+  // by then, and would not report the attempt again.
+  std::vector<std::pair<worker_key, attempt_key>> losers;
+  for (auto& x : items.items())
+    if (auto key = to_attempt_key(x.id(), x.attempt());
+        x.reason() == proto::LEASE_EXPIRED && book.find(key))
+      losers.emplace_back(book.find(key)->worker, key);
+  propose_ends(items, [this, items, losers](proto::Outcome& outcome) {
+    if (!outcome.has_error()) {
+      for (auto& [worker, key] : losers)
+        stop_attempt(worker, key, proto::LEASE_EXPIRED);
       return;
+    }
     if (code_of(outcome.error()) == ec::overloaded)
       return refused_verdicts.push_back(items);
     // Their leases are still in the table: the next hello, or the next leader,
@@ -346,7 +356,7 @@ void task_tracker_state::expire(const std::vector<lease_book::expiry>& xs) {
     }
     ended.push_back({x.key, x.reason});
     ++counts[{x.worker.node, x.reason}];
-    // A silent node is told when it reports again.
+    // A silent node is told when its loss is durable.
     if (x.reason != proto::LEASE_EXPIRED)
       stop_attempt(x.worker, x.key, proto::LEASE_EXPIRED);
   }

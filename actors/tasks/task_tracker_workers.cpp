@@ -26,6 +26,17 @@ void task_tracker_state::send_to(const worker_key& who,
     self->send(workers.at(who.node), std::move(order));
 }
 
+namespace {
+
+/// The answer to a report would extend the lease of an exclusive attempt.
+bool must_stop_before_verdict(const tables& store, const task_id& id) {
+  auto found = store.read(
+    [&](const table_view& view, uint64_t) { return is_exclusive(view, id); });
+  return !found || found.value();
+}
+
+} // namespace
+
 void task_tracker_state::stop_attempt(const worker_key& where,
                                       const attempt_key& key,
                                       proto::Reason why) {
@@ -78,7 +89,8 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
   for (auto& report : *x.mutable_attempts()) {
     auto key = to_attempt_key(report.ref());
     if (auto* held = book.find(key); !held || held->ended) {
-      stop_attempt({x.node(), x.incarnation()}, key, proto::LEASE_EXPIRED);
+      if (!held || must_stop_before_verdict(*store, key.task))
+        stop_attempt({x.node(), x.incarnation()}, key, proto::LEASE_EXPIRED);
       continue;
     }
     book.started(key, report.started_ms(), now);

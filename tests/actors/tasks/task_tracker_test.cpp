@@ -397,14 +397,37 @@ CAF_TEST(leases of a silent node end) {
   CAF_CHECK_EQUAL(found.tries(), 1u);
 }
 
-CAF_TEST(a node that returns before its loss is durable is told too) {
+CAF_TEST(a node keeps its attempt while the loss is not durable) {
   auto worker = leased();
+  alive(worker, worker->got);
+  pass(900ms);
+  disk->broken = true;
+  pass(600ms);
+  alive(worker, worker->got);
+  CAF_CHECK(worker->stops.empty());
+}
+
+CAF_TEST(an exclusive attempt is stopped before its loss is durable) {
+  auto worker = make_worker();
+  worker->kinds = {"exclusive"};
+  hello(worker);
+  auto spec = noop();
+  spec.set_kind("exclusive");
+  submit(spec);
+  pull(worker, 1);
   alive(worker, worker->got);
   pass(900ms);
   disk->broken = true;
   pass(600ms);
   CAF_REQUIRE(worker->stops.empty());
   alive(worker, worker->got);
+  CAF_CHECK_EQUAL(worker->stops.size(), 1u);
+}
+
+CAF_TEST(a node is told of its loss without another report) {
+  auto worker = leased();
+  alive(worker, worker->got);
+  pass(1500ms);
   CAF_REQUIRE_EQUAL(worker->stops.size(), 1u);
   CAF_CHECK_EQUAL(worker->stops[0].reason(), proto::LEASE_EXPIRED);
 }
