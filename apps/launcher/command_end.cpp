@@ -169,12 +169,13 @@ void terminate_around_mpi(command_record& x, std::vector<pid_t> roots) {
       || !(std::ranges::any_of(spared, is_mpi_process)
            || std::ranges::all_of(launchers, is_mpi_daemon)))
     return;
-  for (auto pid : spared)
-    if (is_mpi_process(pid))
-      terminate_group_once(x, pid);
+  // A script around mpirun comes first, or it might go on when mpirun ends.
   for (auto pid : all)
     if (getpgid(pid) == x.pid() && !std::ranges::contains(spared, pid))
       send_stop_signal(x, pid);
+  for (auto pid : spared)
+    if (is_mpi_process(pid))
+      terminate_group_once(x, pid);
   x.add_terminated(x.pid());
   for (auto pid : launchers)
     x.add_terminated(getpgid(pid));
