@@ -1,6 +1,9 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+// The fortified longjmp refuses to change the stack.
+#undef _FORTIFY_SOURCE
+
 #include "tests/simulation/os/fibers.hpp"
 
 #include <sys/mman.h>
@@ -8,6 +11,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <csetjmp>
 #include <deque>
 #include <map>
 #include <random>
@@ -43,6 +47,9 @@ using agenda = std::multimap<duration, fiber*>;
 
 struct fiber {
   ucontext_t context{};
+  /// Where it continues, once it `has_begun`.
+  jmp_buf place{};
+  bool has_begun = false;
   void* stack = nullptr;
   process* owner = nullptr;
   std::function<void()> body;
@@ -92,6 +99,16 @@ void finish_switch(void* fake_stack) {
     __sanitizer_finish_switch_fiber(fake_stack, nullptr, nullptr);
 }
 
+/// Like `swapcontext`, without its system call for the signal mask.
+[[gnu::noinline]] void jump(fiber& from, fiber& to) {
+  from.has_begun = true;
+  if (::_setjmp(from.place) != 0)
+    return;
+  if (to.has_begun)
+    ::_longjmp(to.place, 1);
+  ::setcontext(&to.context);
+}
+
 void switch_to_next() {
   auto& to = take_next();
   auto& from = *std::exchange(the_kernel().current, &to);
@@ -99,9 +116,12 @@ void switch_to_next() {
     return;
   auto own_errno = errno;
   void* fake_stack = nullptr;
-  if (__sanitizer_start_switch_fiber)
+  if (__sanitizer_start_switch_fiber) {
     __sanitizer_start_switch_fiber(&fake_stack, to.stack, stack_bytes);
-  ::swapcontext(&from.context, &to.context);
+    ::swapcontext(&from.context, &to.context);
+  } else {
+    jump(from, to);
+  }
   finish_switch(fake_stack);
   errno = own_errno;
 }
