@@ -146,8 +146,10 @@ void task_tracker_state::complete_end(const std::string& node,
   if (x.outcome() == proto::SUCCEEDED)
     return;
   x.set_node_wait_ms(node_wait_ms(x));
+  // After a change of leader, the other workers may not have connected yet.
+  auto has_others = sessions.size() > 1 || cluster.count_workers() > 1;
   auto may_be_node = evidence_of(x) == node_evidence::bad && !x.out_of_memory()
-                     && !client_of(node) && sessions.size() > 1;
+                     && !client_of(node) && has_others;
   x.set_avoid_ms(may_be_node ? max_node_rule_wait.count() : 0);
   // The worker knows the leader's limits only as they were at the start.
   if (auto* held = book.find(to_attempt_key(x.id(), x.attempt()));

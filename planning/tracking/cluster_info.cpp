@@ -14,8 +14,13 @@ void cluster_info::update(const std::vector<node_entry>& rows,
                           std::shared_ptr<const state_clock> time) {
   time_ = std::move(time);
   for (auto& row : rows) {
-    if (!decode_card(row.card).fleet().empty())
+    auto card = decode_card(row.card);
+    if (!card.fleet().empty())
       fleet_nodes_.insert(row.start.node);
+    if (card.worker() && row.state != node_state::forgotten)
+      workers_.insert(row.start.node);
+    else
+      workers_.erase(row.start.node);
     if (row.state == node_state::forgotten)
       rows_.erase(row.start.node);
     else

@@ -40,6 +40,10 @@ public:
     return !rows_.empty();
   }
 
+  size_t count_workers() const {
+    return workers_.size();
+  }
+
   bool is_drained(const std::string& node) const;
 
   bool is_in_fleet(const std::string& node) const {
@@ -64,6 +68,8 @@ public:
 
 private:
   std::map<std::string, node_entry> rows_;
+
+  std::set<std::string> workers_;
 
   /// Outlasts the rows, because attempts may be given up after their node.
   std::set<std::string> fleet_nodes_;

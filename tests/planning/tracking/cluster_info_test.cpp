@@ -28,6 +28,22 @@ CAF_TEST(a node is gone only once a list has arrived without it) {
   CAF_CHECK(!aut.is_in_fleet("n1"));
 }
 
+CAF_TEST(the workers in the list are counted until they are forgotten) {
+  proto::NodeCard card;
+  card.set_worker(true);
+  std::vector<node_entry> rows(3);
+  for (size_t i = 0; i < rows.size(); ++i) {
+    rows[i].start = {"n" + std::to_string(i), 1};
+    rows[i].card = i > 0 ? card.SerializeAsString() : "";
+  }
+  cluster_info aut;
+  aut.update(rows, nullptr);
+  CAF_CHECK_EQUAL(aut.count_workers(), 2u);
+  rows[1].state = node_state::forgotten;
+  aut.update(rows, nullptr);
+  CAF_CHECK_EQUAL(aut.count_workers(), 1u);
+}
+
 CAF_TEST(only a drained node gets drain orders) {
   node_entry row;
   row.start = {"n1", 1};
