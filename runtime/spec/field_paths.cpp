@@ -10,6 +10,7 @@
 
 #include <google/protobuf/text_format.h>
 #include <google/protobuf/util/field_mask_util.h>
+#include <google/protobuf/util/message_differencer.h>
 #include <google/protobuf/util/time_util.h>
 
 #include <algorithm>
@@ -27,9 +28,13 @@ const google::protobuf::FieldDescriptor*
 take_field(const google::protobuf::Message& x, std::string_view& path) {
   auto name = path.substr(0, path.find('.'));
   path.remove_prefix(std::min(path.size(), name.size() + 1));
-  auto* field = x.GetDescriptor()->FindFieldByName(std::string{name});
-  COPPICE_ASSERT(field != nullptr);
-  return field;
+  // Among so few fields, this is faster than `FindFieldByName`.
+  auto& type = *x.GetDescriptor();
+  auto i = 0;
+  while (i < type.field_count() && type.field(i)->name() != name)
+    ++i;
+  COPPICE_ASSERT(i < type.field_count());
+  return type.field(i);
 }
 
 std::string describe_message(const google::protobuf::Message& x) {
@@ -71,6 +76,20 @@ bool has_field_at(const google::protobuf::Message& x, std::string_view path) {
     return has_field_at(access.GetMessage(x, field), path);
   return field->is_repeated() ? access.FieldSize(x, field) > 0
                               : access.HasField(x, field);
+}
+
+bool is_same_field_at(const google::protobuf::Message& x,
+                      const google::protobuf::Message& y,
+                      std::string_view path) {
+  auto* field = take_field(x, path);
+  auto& access = *x.GetReflection();
+  if (!path.empty())
+    return is_same_field_at(access.GetMessage(x, field),
+                            access.GetMessage(y, field), path);
+  return (field->is_repeated()
+          || access.HasField(x, field) == access.HasField(y, field))
+         && google::protobuf::util::MessageDifferencer{}.CompareWithFields(
+           x, y, {field}, {field});
 }
 
 void clear_field_at(google::protobuf::Message& x, std::string_view path) {

@@ -16,6 +16,11 @@ namespace coppice {
 /// Returns whether the field has a value other than its default.
 bool has_field_at(const google::protobuf::Message& x, std::string_view path);
 
+/// Returns whether two messages of one type have the same value at *path*.
+bool is_same_field_at(const google::protobuf::Message& x,
+                      const google::protobuf::Message& y,
+                      std::string_view path);
+
 /// Clears the field at *path*. Creates the messages along *path*, so that a
 /// missing message and an emptied one compare equal. Never switches a `oneof`.
 void clear_field_at(google::protobuf::Message& x, std::string_view path);

@@ -12,8 +12,6 @@
 #include "runtime/spec/split_spec.hpp"
 #include "runtime/text/utf8.hpp"
 
-#include <google/protobuf/util/message_differencer.h>
-
 #include <algorithm>
 #include <array>
 #include <initializer_list>
@@ -114,13 +112,8 @@ void drop_superseded(const proto::SpecChange& x, proto::TaskSpec& spec) {
 
 bool is_same_option(std::string_view key, const proto::TaskSpec& x,
                     const proto::TaskSpec& y) {
-  proto::TaskSpec a;
-  proto::TaskSpec b;
-  for (auto path : paths_of(key)) {
-    copy_field_at(x, a, path);
-    copy_field_at(y, b, path);
-  }
-  return google::protobuf::util::MessageDifferencer::Equals(a, b);
+  return std::ranges::all_of(
+    paths_of(key), [&](auto path) { return is_same_field_at(x, y, path); });
 }
 
 std::string describe_option(std::string_view key, const proto::TaskSpec& x) {

@@ -25,7 +25,7 @@ namespace coppice {
 namespace {
 
 /// The leader commits the changes that wait for it together.
-constexpr size_t max_begun_changes = 200;
+constexpr size_t max_begun_changes = 500;
 
 /// Uploads the local input files of a change. The task's existing excludes
 /// apply, unless the change replaces them.
