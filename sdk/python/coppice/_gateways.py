@@ -182,8 +182,8 @@ class Gateways:
                 raise Error(errors[self.urls[turn]].args[0])
             if self.gives_up(time.monotonic() - began, within, len(errors)):
                 is_local = not self.was_answered and all("//127.0.0.1:" in x for x in self.urls)
-                raise Unavailable("; ".join([*(f"{url}: {why}" for url, why in errors.items()),
-                                             *["'coppice node' starts a node on this machine"] * is_local]))
+                advice = "'coppice node' starts a node on this machine, and COPPICE_URL names another gateway"
+                raise Unavailable("; ".join([*(f"{url}: {why}" for url, why in errors.items()), *[advice] * is_local]))
             time.sleep(random.uniform(pause / 2, pause))
             pause = min(2 * pause, 1)
 
