@@ -25,14 +25,17 @@ Run = dict[str, Any]
 
 #: The README's rows: the work, its title, its unit, and how to say the ratio to each other system.
 HEADLINES: list[tuple[str, str, str, dict[str, str]]] = [
+    ("pipeline", "a pipeline of 300 samples and 3 steps, processor time", " s", {"Snakemake": "{} of Snakemake's"}),
+    ("edit", "edit one of 10,000 input files and run again, processor time", " ms",
+     {"rsync": "{} times that of rsync, which runs no task"}),
+    ("save", "a checkpoint of 512 MiB in which 1 % has changed, processor time", " ms", {"rsync": "{} of rsync's"}),
+    ("numpy", "a Python call with numpy, processor time", " ms", {"Dask": "{} of Dask's"}),
     ("batches", "tasks per second from submit to end, in batches of 100, with one manager", "",
      {"Redis": "{} of Redis Streams", "Redis with records": "{} if Redis also keeps keys and outcomes"}),
     ("secure", "with three managers and TLS", "", {"one manager": "{} of one manager"}),
-    ("backlogs", "draining a backlog of 2,000 products", "", {"one product": "{} of one product"}),
     ("requests", "with one HTTP request for each task", "", {}),
     ("commands", "real commands per second", "", {"xargs": "{} of `xargs`"}),
     ("start", "from submit to start, when idle", " ms", {"Redis": "{} times as long as Redis Streams"}),
-    ("tiny", "2,000 tiny Python calls, with the start of the pool", " s", {"Dask": "{} of the time on Dask"}),
     ("chain", "a chain of 400 steps", " s", {"Temporal": "{} of the time on Temporal's development server"}),
     ("failover", "from killing the leader of three managers to the next write", " ms", {})]
 
