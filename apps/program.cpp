@@ -11,6 +11,7 @@
 #include "apps/node_command.hpp"
 #include "apps/restore_command.hpp"
 #include "apps/slurm/slurm_command.hpp"
+#include "apps/terminal/terminal_command.hpp"
 #include "config/node/task_options.hpp"
 
 #include <fcntl.h>
@@ -67,6 +68,8 @@ int run_program(int argc, char** argv, node_code code) {
   }
   if (word == "slurm")
     exit_at_once(slurm::run_slurm_command({argv + 2, argv + argc}));
+  if (word == "terminal")
+    exit_at_once(run_terminal_command({argv + 2, argv + argc}));
   if (word == "node") {
     // OpenSSL may be loaded by its first call. A node must not find out later
     // that this fails.

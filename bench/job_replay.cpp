@@ -24,6 +24,7 @@ constexpr auto usage = R"(usage: job_replay LOG.swf [OPTION NUMBER]...
   --shards    the products are divided among them (default: 1)
   --margin    seconds that are added to each time limit (default: 0)
   --limits    0 hides the time limits from Coppice (default: 1)
+  --owners    0 gives all jobs the same owner (default: 1)
   --seed      for the delays of messages (default: 1)
 )";
 
@@ -32,14 +33,15 @@ using settings = std::map<std::string, uint32_t>;
 std::optional<settings> read_settings(int argc, char** argv) {
   settings out{{"--workers", 4}, {"--load", 85},  {"--products", 1},
                {"--shards", 1},  {"--margin", 0}, {"--limits", 1},
-               {"--seed", 1}};
+               {"--owners", 1},  {"--seed", 1}};
   if (argc % 2 != 0)
     return std::nullopt;
   for (auto i = 2; i < argc; i += 2) {
     const std::string name = argv[i];
     std::istringstream text{argv[i + 1]};
     auto value = 0;
-    auto min = name == "--margin" || name == "--limits" ? 0 : 1;
+    auto min
+      = name == "--margin" || name == "--limits" || name == "--owners" ? 0 : 1;
     if (!out.contains(name) || !(text >> value) || !text.eof() || value < min)
       return std::nullopt;
     out[name] = static_cast<uint32_t>(value);
@@ -59,6 +61,8 @@ std::vector<int64_t> replay(const job_log& log, const settings& how) {
     auto product = 1 + job.user % how.at("--products");
     test::simulated_placement::task x{job.slots, job.duration_ms,
                                       product % how.at("--shards"), product};
+    if (how.at("--owners") != 0)
+      x.owner = job.user;
     if (how.at("--limits") != 0)
       x.traits.limit = std::chrono::milliseconds{job.limit_ms};
     cluster.after(job.submit_ms, [&cluster, x] { cluster.submit(x); });

@@ -19,7 +19,7 @@ install(TARGETS coppice RUNTIME COMPONENT program)
 # Not in the PATH, where they would hide a real Slurm.
 set(slurm_links "${CMAKE_CURRENT_BINARY_DIR}/slurm")
 file(MAKE_DIRECTORY "${slurm_links}")
-foreach(name sacct sbatch scancel scontrol sinfo squeue srun)
+foreach(name sacct sacctmgr salloc sbatch scancel scontrol sinfo squeue srun sshare)
   file(CREATE_LINK ../../../bin/coppice "${slurm_links}/${name}" SYMBOLIC)
 endforeach()
 install(DIRECTORY "${slurm_links}" DESTINATION lib/coppice COMPONENT program)

@@ -7,6 +7,7 @@
 #include "runtime/fill/placeholders.hpp"
 #include "runtime/flow/flow_texts.hpp"
 #include "runtime/spec/gang_spec.hpp"
+#include "runtime/spec/product_defaults.hpp"
 #include "runtime/spec/spec_visitor.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
@@ -74,6 +75,12 @@ constexpr format_row format_rows[] = {
    .in_task = [](auto& x) { return x.reuse(); }},
   {.what = "mpi",
    .in_task = [](auto& x) { return x.exec().has_mpi() || runs_mpi(x.exec()); }},
+  {.what = "an interactive job",
+   .in_task = [](auto& x) { return x.exec().terminal(); }},
+  {.what = "a part of a GPU",
+   .in_task = [](auto& x) { return x.exec().resources().milli_gpus() > 0; }},
+  {.what = "approve_within and approvers",
+   .in_flow = [](auto& x) { return any_of(x.jobs(), [](auto& y) { return y.has_approve_within() || !y.approvers().empty(); }); }},
   {.what = "piece_name",
    .in_task = [](auto& x) { return !x.split().piece_name().empty(); }},
   {.what = "an input with {{item.COLUMN}}",
@@ -122,6 +129,16 @@ format_need format_needed_by(const proto::Request& x) {
     return format_needed_by(x.change_flows().change());
   if (x.start_flow().has_flow())
     return {safe_defaults_format, "'flow start' with FILE, --table or --input"};
+  if (x.hold().decision() != proto::TaskAction::UNKNOWN)
+    return {safe_defaults_format, "'approve' and 'reject'"};
+  if (has_task_limits(x.limits().change().set()))
+    return {safe_defaults_format, "a product's defaults and time limits"};
+  if (x.usage().has_until_ms() || !x.usage().by().empty())
+    return {safe_defaults_format, "this report"};
+  if (!x.list().parameters().empty())
+    return {safe_defaults_format, "a search by parameters"};
+  if (x.has_change())
+    return format_needed_by(x.change().change().values());
   if (x.service().afresh())
     return {safe_defaults_format, "--afresh"};
   if (x.service().has_apply())

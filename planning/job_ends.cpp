@@ -4,6 +4,7 @@
 #include "planning/job_ends.hpp"
 
 #include "runtime/task/result_list.hpp"
+#include "storage/rows/approval_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 
 #include <cstdint>
@@ -46,6 +47,9 @@ job_end_reader end_reader(const table_view& view, const id_range& jobs) {
                   ? get_attempt(view, id, row->attempt())
                   : std::nullopt;
     job_end out{.state = row->state(), .id = to_string(id)};
+    out.is_rejected = row->reason() == proto::REJECTED;
+    if (out.is_rejected)
+      out.result = last_decision_on(*row).what();
     if (row->has_job() && !row->job().flow())
       out.read_split = [&view, id] {
         return spec_reader{}.read(view, id).value_or(proto::TaskSpec{}).split();

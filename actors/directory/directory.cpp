@@ -452,6 +452,10 @@ void directory_state::answer(const lead_info& to, proto::Request x,
     case request_answerer::job_scheduler:
       return deliver(to.scheduler, std::move(x), f);
     case request_answerer::task_tracker:
+      if (x.has_change())
+        x.mutable_change()->set_max_timeout_ms(max_timeout_of(x.change().id()));
+      if (x.wants_waits() && (x.has_list() || x.has_get()))
+        return deliver(to.scheduler, std::move(x), f);
       return deliver(to.tracker, std::move(x), f);
     case request_answerer::client_desk:
       return deliver(to.desk, std::move(x), f);

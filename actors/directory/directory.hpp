@@ -236,6 +236,9 @@ struct directory_state {
   void set_limits(const lead_info& to, const proto::LimitsRequest& x,
                   const reply_handler& f);
 
+  /// Returns the `max_timeout_ms` of the product that has the task *id*.
+  int64_t max_timeout_of(const std::string& id);
+
   /// Adds up the usage of all shards.
   void add_up_usage(const proto::Request& x, const reply_handler& f);
 

@@ -112,6 +112,16 @@ void directory_state::list_holdings(const proto::Request& x,
   });
 }
 
+int64_t directory_state::max_timeout_of(const std::string& id) {
+  int64_t out = 0;
+  if (auto task = parse_task_id(id))
+    read_cluster([&](const table_view& view) {
+      if (auto row = get_product(view, task.value().product))
+        out = row->limits().max_timeout_ms();
+    });
+  return out;
+}
+
 void directory_state::add_up_usage(const proto::Request& x,
                                    const reply_handler& f) {
   auto merge = [](const std::vector<proto::Reply>& answers) {

@@ -162,10 +162,14 @@ std::shared_ptr<work_disk> work_disk_of(const node_config& x,
 }
 
 std::shared_ptr<environment_shelf> environments_of(const node_config& x) {
+  constexpr auto min_budget = uint64_t{20} << 30;
+  std::error_code why;
+  auto disk = std::filesystem::space(x.shared_folder(), why).capacity;
+  auto budget = std::max<uint64_t>(why ? 0 : disk / 4, min_budget);
   return std::make_shared<environment_shelf>(
     x.shared_folder() / "environments",
     environment_shelf::limits{x.worker.environments_keep,
-                              x.worker.environments_max_bytes,
+                              x.worker.environments_max_bytes.value_or(budget),
                               x.storage.reserve_bytes, !x.worker.user.empty()});
 }
 
@@ -256,7 +260,7 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
     log::warn("{}: this node has only {} MiB, so the kernel may kill even "
               "tasks that stay within their ram limit",
               x.where("worker.ram"), all >> 20);
-  auto given = find_gpus();
+  auto given = find_gpus("/", x.worker.gpus ? "" : list_nvidia_gpus());
   auto gpus = x.worker.gpus.value_or(given.names);
   for (auto& name : gpus)
     if (!given.variable.empty() && std::ranges::count(given.names, name) == 0)
@@ -271,13 +275,14 @@ std::shared_ptr<slot_pool> make_slot_pool(const node_config& x) {
 
 proto::NodeResources resources_of(const slot_pool& pool, uint64_t used_bytes) {
   auto all = pool.capacity();
-  auto promised = all.less(pool.share().idle);
+  auto promised = pool.booked();
   proto::NodeResources out;
   out.set_ram_bytes(all.ram_mib << 20);
   out.set_promised_ram_bytes(promised.ram_mib << 20);
   out.set_used_ram_bytes(used_bytes);
-  out.set_gpus(all.gpus);
-  out.set_promised_gpus(promised.gpus);
+  out.set_gpus(all.whole_gpus());
+  out.set_promised_gpus(promised.whole_gpus());
+  out.set_promised_milli_gpus(promised.gpu_part());
   out.set_promised_slots(promised.slots);
   if (auto load = 0.0; ::getloadavg(&load, 1) == 1)
     out.set_load(load);

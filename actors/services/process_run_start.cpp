@@ -82,6 +82,8 @@ result<proto::StartCommand> process_run_state::command_with(
   if (start.spec.resources().gpus() > 0)
     set_visible_gpus(start.room->devices(), options.has_amd_gpus, out);
   auto done = add_rights(options.rights, start.spec.secrets(), out);
+  if (start.spec.resources().gpus() > 0)
+    grant_gpu_access(out);
   if (done && start.spec.has_runs_in())
     done = folders->enter(start.spec, options.has_amd_gpus, out);
   if (!done)

@@ -7,6 +7,7 @@
 #include "actors/ticks.hpp"
 #include "planning/task_ends.hpp"
 #include "runtime/os/log.hpp"
+#include "storage/query/approvals.hpp"
 
 #include <caf/actor_cast.hpp>
 
@@ -170,6 +171,7 @@ void flow_scheduler_state::check_clocks() {
     return;
   group_time now{store->clock().at(self->clock().now()), wall_clock_ms()};
   auto late = store->read([&](const table_view& view, uint64_t) {
+    cancel(find_overdue_approvals(view, now.state_ms), proto::NOT_APPROVED);
     return planner.overdue(view, now);
   });
   if (!late)

@@ -138,6 +138,9 @@ caf::result<proto::Reply> job_scheduler_state::on_request(proto::Request& x) {
       return on_watch(x.lease_tasks());
     case proto::Request::kExplain:
       return explain(x);
+    case proto::Request::kList:
+    case proto::Request::kGet:
+      return read_with_waits(x);
     case proto::Request::kNodes:
       return nodes(x);
     case proto::Request::kRelease:

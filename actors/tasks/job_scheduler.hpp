@@ -70,6 +70,7 @@ struct job_scheduler_state {
     /// Sorted.
     std::vector<pool_limit> pools{};
     uint32_t nodes = 0;
+    uint32_t owner_key = 0;
 
     auto operator<=>(const class_needs&) const = default;
   };
@@ -82,6 +83,8 @@ struct job_scheduler_state {
     class_needs needs;
     /// Its item of the command, without the key, encoded spec and lease.
     proto::SubmitCommand::Item item;
+    /// The product's defaults that *spec* has got, encoded.
+    std::string defaults;
   };
 
   using checked_spec_ptr = std::shared_ptr<const checked_spec>;
@@ -285,6 +288,13 @@ struct job_scheduler_state {
   /// Adds the tasks that can never start, and lets the TASK_TRACKER count.
   caf::result<proto::Reply> count(proto::Request& x);
 
+  /// Answers a list or get with `Task.wait`.
+  caf::result<proto::Reply> read_with_waits(proto::Request& x);
+
+  proto::QueueWait find_wait(const table_view& view, const task_id& id,
+                             const proto::TaskRow& row,
+                             const proto::Task& task);
+
   void explain_product(const table_view& view, const task_id& id,
                        const proto::TaskRow& row, const start_forecast& start,
                        proto::ExplainReply& out);
@@ -310,10 +320,12 @@ struct job_scheduler_state {
   /// @param previous The latest valid spec of the same request, or null.
   /// @param is_job It is the job of a run.
   result<accepted> accept(std::string bytes, const product_routes& products,
-                          checked_spec_ptr& previous, bool is_job);
+                          uint32_t owner, checked_spec_ptr& previous,
+                          bool is_job);
 
   result<checked_spec_ptr> check(const std::string& bytes,
-                                 const product_routes& products);
+                                 const product_routes& products,
+                                 uint32_t owner);
 
   /// Returns whether a new task may be leased without passing through the
   /// queue.

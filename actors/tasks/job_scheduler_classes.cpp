@@ -40,10 +40,12 @@ bool job_scheduler_state::load_class(const table_view& view, uint32_t number) {
     return false;
   class_needs needs{row->kind(),
                     {row->labels().begin(), row->labels().end()},
-                    {std::max(row->weight(), 1u), row->ram_mib(), row->gpus()}};
+                    {std::max(row->weight(), 1u), row->ram_mib(), row->gpus(),
+                     row->milli_gpus()}};
   for (auto& pool : row->pools())
     needs.pools.push_back({pool.name(), pool.places()});
   needs.nodes = row->nodes();
+  needs.owner_key = row->owner_key();
   add_class(number, needs);
   return true;
 }
@@ -56,7 +58,7 @@ void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
   if (needs.nodes > 1) // For 0.13.
     rules.emplace_back(merges_ranks_label);
   queue.define_class(number, needs.kind, rules, needs.size, needs.pools,
-                     needs.nodes);
+                     needs.nodes, needs.owner_key);
   if (queue.is_preemptible(number))
     preemptible.classes.emplace(number, needs.size);
 }
@@ -69,7 +71,9 @@ uint32_t job_scheduler_state::class_with(const class_needs& needs) {
   row.mutable_labels()->Add(needs.labels.begin(), needs.labels.end());
   row.set_weight(needs.size.slots);
   row.set_ram_mib(needs.size.ram_mib);
-  row.set_gpus(needs.size.gpus);
+  row.set_gpus(needs.size.whole_gpus());
+  row.set_milli_gpus(needs.size.gpu_part());
+  row.set_owner_key(needs.owner_key);
   row.set_nodes(needs.nodes);
   auto found = store->read(
     [&](const table_view& view, uint64_t) { return find_class(view, row); });

@@ -57,6 +57,75 @@ caf::result<proto::Reply> job_scheduler_state::explain(proto::Request& x) {
   return reply;
 }
 
+caf::result<proto::Reply>
+job_scheduler_state::read_with_waits(proto::Request& x) {
+  auto promise = self->make_response_promise<proto::Reply>();
+  auto add_waits = [this](const table_view& view, proto::Reply& reply) {
+    std::map<std::pair<uint32_t, uint32_t>, proto::QueueWait> by_queue;
+    auto add = [&](proto::Task& task) {
+      auto has_idle_pieces = task.has_pieces() && task.state() == proto::RUNNING
+                             && task.pieces().running() == 0;
+      auto id = parse_task_id(task.id());
+      auto row = id && !task.paused()
+                     && (task.state() == proto::WAITING || has_idle_pieces)
+                   ? get_task(view, id.value())
+                   : std::nullopt;
+      if (!row || !queue.known_class(row->task_class())
+          || (has_idle_pieces
+                ? row->job().waiting() == 0 || row->has_dependencies()
+                : row->state() != proto::WAITING || row->due_ms() != 0))
+        return;
+      auto [known, is_new]
+        = by_queue.try_emplace({id.value().product, row->task_class()});
+      if (is_new)
+        known->second = find_wait(view, id.value(), *row, task);
+      *task.mutable_wait() = known->second;
+    };
+    if (reply.has_list())
+      std::ranges::for_each(*reply.mutable_list()->mutable_tasks(), add);
+    if (reply.has_get())
+      for (auto& item : *reply.mutable_get()->mutable_items())
+        if (item.has_task())
+          add(*item.mutable_task());
+  };
+  // No deadline: the TASK_TRACKER is in this process.
+  self->request(tracker, caf::infinite, std::move(x))
+    .then(
+      [this, promise, add_waits](proto::Reply& reply) mutable {
+        read_clock();
+        // The list is of use even without the reasons.
+        std::ignore = store->read(
+          [&](const table_view& view, uint64_t) { add_waits(view, reply); });
+        promise.deliver(std::move(reply));
+      },
+      [promise](const caf::error& why) mutable {
+        promise.deliver(refusal(to_error(lost_read(why))));
+      });
+  return promise;
+}
+
+proto::QueueWait job_scheduler_state::find_wait(const table_view& view,
+                                                const task_id& id,
+                                                const proto::TaskRow& row,
+                                                const proto::Task& task) {
+  auto reader = reader_of(view);
+  auto start = queue.quota_forecast(reader, id.product, row.task_class(),
+                                    {row.priority(), id.binding, id.sequence});
+  proto::ExplainReply all;
+  all.mutable_task()->set_product(task.product());
+  all.set_stuck(queue.explain(row.task_class()).is_stuck());
+  auto without_cap = explain_queued(view, id, row.task_class(), start);
+  all.add_lines(without_cap);
+  explain_product(view, id, row, start, all);
+  proto::QueueWait out;
+  out.set_text(all.lines(0));
+  out.set_cause(out.text() != without_cap ? proto::QueueWait::CAP
+                : start.pool              ? proto::QueueWait::POOL
+                : all.stuck()             ? proto::QueueWait::NO_NODE
+                                          : proto::QueueWait::RESOURCES);
+  return out;
+}
+
 caf::result<proto::Reply> job_scheduler_state::count(proto::Request& x) {
   auto& stuck = *x.mutable_counts()->mutable_stuck();
   stuck.Clear();

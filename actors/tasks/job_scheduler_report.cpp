@@ -20,8 +20,9 @@ std::string inspect_state(const job_scheduler_state& x) {
     return fmt::format(
       "{}: {} of {} slots, {} of {} MiB and {} of {} GPUs free{}",
       worker.first.node, offer.idle.slots, offer.total.slots,
-      offer.idle.ram_mib, offer.total.ram_mib, offer.idle.gpus,
-      offer.total.gpus, x.stale.contains(worker.first) ? " (stale)" : "");
+      offer.idle.ram_mib, offer.total.ram_mib,
+      render_gpus(offer.idle.milli_gpus), offer.total.whole_gpus(),
+      x.stale.contains(worker.first) ? " (stale)" : "");
   });
   out.line(fmt::format("classes of tasks: {}", x.classes.size()));
   out.line(fmt::format("queues with waiting tasks: {}", x.queue.ready_pairs()));

@@ -16,6 +16,7 @@
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/spec/piece_turns.hpp"
 #include "runtime/spec/pool_rule.hpp"
+#include "runtime/spec/product_defaults.hpp"
 #include "runtime/spec/retry_default.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -99,16 +100,18 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   items.reserve(static_cast<size_t>(request.specs_size()));
   checked_spec_ptr previous;
   auto has_defaults = expect_format(*store, safe_defaults_format).has_value();
-  for (auto& spec : *request.mutable_specs()) {
-    auto& x
-      = items.emplace_back(accept(std::move(spec), products, previous, false));
+  auto owner = owner_named_by(asked.by());
+  for (auto key = has_defaults ? owner_key(owner) : 0;
+       auto& spec : *request.mutable_specs()) {
+    auto& x = items.emplace_back(
+      accept(std::move(spec), products, key, previous, false));
     // The jobs of runs get the default from their definitions instead.
     if (x && has_defaults)
       record_retry_default(x.value().checked->spec, x.value().bytes);
   }
   auto batch = std::make_shared<submission>();
   batch->promise = self->make_response_promise<proto::Reply>();
-  batch->owner = owner_named_by(asked.by());
+  batch->owner = std::move(owner);
   if (!asked.from_task().empty())
     if (auto id = parse_task_id(asked.from_task()))
       batch->from_task = id.value();
@@ -155,7 +158,12 @@ caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
   // A run keeps the binding that it was submitted to, even if its product has
   // moved since.
   std::map<uint32_t, proto::ProductRoute> known;
+  std::map<task_id, uint32_t> owners;
   auto read = store->read([&](const table_view& view, uint64_t) {
+    for (auto& x : xs.items)
+      if (auto [owner, is_new] = owners.try_emplace(x.run);
+          is_new && get_format(view) >= safe_defaults_format)
+        owner->second = owner_key(get_owner(view, x.run));
     for (auto& x : xs.items)
       if (auto& route = known[x.run.product]; route.number() == 0) {
         auto row = get_product(view, x.run.product);
@@ -176,8 +184,8 @@ caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
       items.emplace_back(accepted{}).value().checked = std::move(skipped);
     } else {
       checked_spec_ptr none; // Each run has its own route.
-      items.push_back(
-        accept(std::move(x.spec), {{route.name(), &route}}, none, true));
+      items.push_back(accept(std::move(x.spec), {{route.name(), &route}},
+                             owners[x.run], none, true));
     }
     if (items.back())
       items.back().value().turn
@@ -240,19 +248,20 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
 
 result<job_scheduler_state::accepted>
 job_scheduler_state::accept(std::string bytes, const product_routes& products,
-                            checked_spec_ptr& previous, bool is_job) {
+                            uint32_t owner, checked_spec_ptr& previous,
+                            bool is_job) {
   auto key = previous && bytes.size() <= options.max_payload_bytes
                ? previous->pattern.match(bytes)
                : std::nullopt;
   if (!key) {
-    previous = COPPICE_TRY(check(bytes, products));
+    previous = COPPICE_TRY(check(bytes, products, owner));
     key = previous->spec.idempotency_key();
   }
   if (!is_job)
     COPPICE_TRY(check_outside_flow(previous->spec));
   accepted item;
   item.idempotency_key = *key;
-  item.bytes = std::move(bytes);
+  item.bytes = std::move(bytes) + previous->defaults;
   item.checked = previous;
   if (previous->needs.pools.empty() && may_start_at_once(*previous)) {
     item.task_class = class_with(previous->needs);
@@ -263,7 +272,7 @@ job_scheduler_state::accept(std::string bytes, const product_routes& products,
 
 result<job_scheduler_state::checked_spec_ptr>
 job_scheduler_state::check(const std::string& bytes,
-                           const product_routes& products) {
+                           const product_routes& products, uint32_t owner) {
   auto out = std::make_shared<checked_spec>();
   auto& spec = out->spec;
   if (!spec.ParseFromString(bytes))
@@ -286,8 +295,18 @@ job_scheduler_state::check(const std::string& bytes,
                  "the binding of product '"
                    + std::string{effective_product(spec)} + "' is missing"};
   out->pattern = {spec, bytes};
+  if (auto& limits = queue.shares().limits_of(product->second->number());
+      has_task_limits(limits)) {
+    // Protobuf merges messages that follow each other.
+    auto defaults = product_defaults_for(spec, limits);
+    out->defaults = defaults.SerializeAsString();
+    spec.MergeFrom(defaults);
+    COPPICE_TRY(check_max_timeout(spec, limits.max_timeout_ms()));
+  }
   out->needs = needs_of(spec);
+  out->needs.owner_key = owner;
   describe_spec(spec, out->item);
+  out->item.set_owner_key(owner);
   out->item.clear_idempotency_key();
   out->item.set_is_alert(spec.has_flow() && spec.run_as().member() == 0
                          && is_about_failure(spec.flow().event()));

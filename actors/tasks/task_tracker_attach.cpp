@@ -57,6 +57,7 @@ result<command_query> locate_command(const table_view& view,
   *out.request.mutable_exec()->mutable_private_env()
     = spec->exec().private_env();
   *out.request.mutable_exec()->mutable_secrets() = spec->exec().secrets();
+  out.request.mutable_exec()->set_terminal(spec->exec().terminal());
   if (spec->exec().has_runs_in())
     *out.request.mutable_exec()->mutable_runs_in() = spec->exec().runs_in();
   return out;

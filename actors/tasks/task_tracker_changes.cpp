@@ -114,9 +114,10 @@ void task_tracker_state::propose_changes() {
                     && changes.in_flight > 0;
         if (must_wait)
           return ok();
-        plan = COPPICE_TRY(
-          plan_change(view, all.front().what,
-                      {options.max_payload_bytes, wall_clock_ms()}));
+        plan
+          = COPPICE_TRY(plan_change(view, all.front().what,
+                                    {options.max_payload_bytes, wall_clock_ms(),
+                                     all.front().what.max_timeout_ms()}));
         *out.mutable_change() = plan.reply;
         return ok();
       });

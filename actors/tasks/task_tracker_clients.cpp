@@ -6,6 +6,7 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
+#include "planning/format_needs.hpp"
 #include "planning/runs/retry_warnings.hpp"
 #include "planning/runs/run_retries.hpp"
 #include "runtime/dispatch/explain.hpp"
@@ -16,6 +17,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/dependencies.hpp"
 #include "runtime/task/task_state.hpp"
+#include "storage/query/approvals.hpp"
 #include "storage/query/blocked_tasks.hpp"
 #include "storage/query/held_alerts.hpp"
 #include "storage/query/late_pieces.hpp"
@@ -23,6 +25,7 @@
 #include "storage/query/reuse_query.hpp"
 #include "storage/query/run_jobs.hpp"
 #include "storage/query/work_offers.hpp"
+#include "storage/rows/approval_rows.hpp"
 #include "storage/rows/share_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_counts.hpp"
@@ -58,6 +61,16 @@ void answer_items(const std::vector<task_id>& ids, const auto& said, auto& out,
 /// Maximum number of jobs named when a job waits for others.
 constexpr size_t max_named = 10;
 
+result<> check_decision(const tables& from, const proto::HoldRequest& x) {
+  if (x.decision() != proto::TaskAction::APPROVED
+      && x.decision() != proto::TaskAction::REJECTED)
+    return error{ec::invalid_argument,
+                 "this version does not know the decision"};
+  if (x.reason().size() > max_decision_reason_bytes)
+    return error{ec::invalid_argument, "the reason is longer than 1 KiB"};
+  return expect_format(from, safe_defaults_format);
+}
+
 /// Explains what a job of a run waits for, or a run that has not started.
 std::vector<std::string> explain_run(const table_view& view,
                                      const proto::Task& x) {
@@ -91,6 +104,12 @@ std::vector<std::string> explain_run(const table_view& view,
 } // namespace
 
 caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
+  if (x.has_hold() || x.has_retry() || x.has_retry_latest())
+    if (auto reply = read_tables(
+          *store,
+          [&](auto& view, proto::Reply&) { return check_approvers(view, x); });
+        reply.has_error())
+      return reply;
   switch (x.kind_case()) {
     case proto::Request::kList:
       return list_reply(*store, x.list(), live_amendment());
@@ -203,6 +222,7 @@ proto::Reply task_tracker_state::count(const proto::CountsRequest& x) const {
     warn_of_unsaved(book, out);
     note_pools_of_parents(view, count_parent_slots(book, out), out);
     note_unmet_dependencies(view, out);
+    note_approvals(view, out);
     note_idle_tasks(book, wall_clock_ms(), out);
     warn_of_futile_restarts(view, state_now(), out);
     note_continuing_tasks(view, book.select([](auto&) { return true; }), out);
@@ -330,6 +350,12 @@ caf::result<proto::Reply> task_tracker_state::hold(const proto::HoldRequest& x,
   proto::Command command;
   command.set_by(by);
   command.mutable_hold()->set_resume(x.resume());
+  if (x.decision() != proto::TaskAction::UNKNOWN) {
+    if (auto okay = check_decision(*store, x); !okay)
+      return refusal(okay.error());
+    command.mutable_hold()->set_decision(x.decision());
+    command.mutable_hold()->set_reason(x.reason());
+  }
   add_refs(*command.mutable_hold()->mutable_ids(), ids.value());
   if (auto named = name_late_pieces(ids.value(), command); !named)
     return refusal(named.error());

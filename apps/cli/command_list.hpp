@@ -22,6 +22,8 @@ extern const command get_command_info;
 extern const command cancel_command_info;
 extern const command pause_command_info;
 extern const command resume_command_info;
+extern const command approve_command_info;
+extern const command reject_command_info;
 extern const command retry_command_info;
 extern const command change_command_info;
 extern const command explain_command_info;

@@ -53,7 +53,7 @@ std::vector<command_group> command_groups() {
     {"Run tasks",
      {run_command_info, submit_command_info, cancel_command_info,
       pause_command_info, resume_command_info, change_command_info,
-      retry_command_info}},
+      retry_command_info, approve_command_info, reject_command_info}},
     {"Monitor tasks",
      {status_command_info, tasks_command_info, task_command_info,
       watch_command_info, explain_command_info, logs_command_info,

@@ -15,6 +15,7 @@
 #include "runtime/task/reason_text.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/size_text.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 #include <array>
@@ -22,6 +23,7 @@
 #include <cmath>
 #include <cstdio>
 #include <ctime>
+#include <map>
 
 namespace coppice {
 
@@ -53,13 +55,22 @@ bool is_plain(char c) {
          || std::string_view{"%+,-./:=@_"}.find(c) != std::string_view::npos;
 }
 
-std::string message_cell(const proto::Task& x) {
+std::string message_cell(const proto::Task& x, unix_ms now) {
   if (!x.cause().empty())
     return clip(printable(x.cause()), 120);
   if (!x.reused_from().empty()
       || (x.has_piece() && x.state() == proto::SKIPPED))
     return reason_text(x);
-  return clip(printable(x.progress().message()), 40);
+  if (x.has_wait())
+    return clip(printable(x.wait().text()), 120);
+  if (x.state() == proto::WAITING
+      && (x.has_approval() || x.reason() == proto::DEPENDENCIES))
+    return reason_text(x);
+  if (x.state() == proto::WAITING && x.due_ms() > now)
+    return (x.attempt() == 0 ? "begins in " : "next attempt in ")
+           + render_duration(x.due_ms() - now);
+  return clip(printable(x.progress().message()),
+              x.unapproved().empty() ? 40 : 120);
 }
 
 void add_load_cells(const proto::Shard& x, std::vector<std::string>& out) {
@@ -185,7 +196,7 @@ std::string render_standing(const proto::Task& x, unix_ms now) {
   if (x.state() == proto::WAITING && x.due_ms() > now)
     result += (x.attempt() == 0 ? ", begins in " : ", next attempt in ")
               + render_duration(x.due_ms() - now);
-  if (x.paused())
+  if (x.paused() && !x.has_approval())
     result += ", paused";
   if (x.cancel_requested() && !has_ended(x.state()))
     result += ", being cancelled";
@@ -208,16 +219,27 @@ std::string render_piece_counts(const proto::Task& x) {
          + count(all.skipped(), " skipped");
 }
 
+std::string
+render_parameters(const google::protobuf::Map<std::string, std::string>& xs,
+                  const char* separator) {
+  // The order of a protobuf map is undefined.
+  const std::map<std::string, std::string> sorted{xs.begin(), xs.end()};
+  return join(sorted, separator, [](auto& x) {
+    return printable(x.first) + '=' + shell_quoted({x.second});
+  });
+}
+
 std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : xs)
     rows.push_back(
       {x.id(), x.product(), x.kind(),
-       x.paused() && (x.state() == proto::WAITING || x.queued())
+       x.paused() && !x.has_approval()
+           && (x.state() == proto::WAITING || x.queued())
          ? "paused"
          : shown_state(x),
        std::to_string(x.attempt()), render_percent(percent_of(x)),
-       render_age(x.submitted_ms(), now), x.node(), message_cell(x),
+       render_age(x.submitted_ms(), now), x.node(), message_cell(x, now),
        clip(
          printable(x.name().empty() || x.has_piece() ? x.command() : x.name()),
          40)});
@@ -245,6 +267,8 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
     return x.usage().has_gpu() ? std::to_string(x.usage().gpu().percent()) + '%'
                                : "";
   });
+  add_column("PARAMETERS",
+             [](auto& x) { return render_parameters(x.parameters()); });
   add_column("PIECE", [](auto& x) { return x.piece_name(); });
   add_column("ITEM", [](auto& x) { return x.item(); });
   add_column("RESULT", [](auto& x) { return x.has_piece() ? x.result() : ""; });
@@ -257,6 +281,7 @@ namespace {
 std::string held_text(const proto::Product& x, resource what) {
   auto text = [what](uint64_t n) {
     return what == resource::ram && n > 0 ? describe_amount(what, n)
+           : what == resource::gpus       ? render_gpus(n)
                                           : std::to_string(n);
   };
   auto most = cap_of(x.limits(), what);
@@ -310,14 +335,6 @@ std::string render_managers(const proto::ManagersReply& x) {
 std::string render_products(const proto::ProductsReply& x) {
   std::vector<std::string> heading{"NUMBER", "PRODUCT", "SHARD", "BEFORE",
                                    "SHARE",  "SLOTS",   "RAM",   "GPUS"};
-  auto has_queue_caps = std::ranges::any_of(
-    x.products(), [](auto& y) { return y.limits().has_max_waiting(); });
-  if (has_queue_caps)
-    heading.emplace_back("MAX-WAITING");
-  auto has_histories = std::ranges::any_of(
-    x.products(), [](auto& y) { return y.limits().has_history_ms(); });
-  if (has_histories)
-    heading.emplace_back("HISTORY");
   std::vector<std::vector<std::string>> rows;
   for (auto& y : x.products()) {
     auto n = y.shards_size();
@@ -330,14 +347,30 @@ std::string render_products(const proto::ProductsReply& x) {
                     std::to_string(share_of(y.limits()))});
     for (auto what : all_resources)
       rows.back().push_back(held_text(y, what));
-    if (has_queue_caps)
-      rows.back().push_back(y.limits().has_max_waiting()
-                              ? std::to_string(y.limits().max_waiting())
-                              : "-");
-    if (const std::chrono::milliseconds time{y.limits().history_ms()};
-        has_histories)
-      rows.back().push_back(time.count() > 0 ? format_duration(time) : "-");
   }
+  // A limit that no product has is left out.
+  auto add_column = [&](const char* name, auto cell) {
+    if (std::ranges::all_of(x.products(),
+                            [&](auto& y) { return cell(y.limits()) == "-"; }))
+      return;
+    heading.emplace_back(name);
+    for (auto row = rows.begin(); auto& y : x.products())
+      (row++)->push_back(cell(y.limits()));
+  };
+  auto time = [](int64_t ms) {
+    return ms > 0 ? format_duration(std::chrono::milliseconds{ms}) : "-";
+  };
+  add_column("MAX-WAITING", [](auto& y) {
+    return y.has_max_waiting() ? std::to_string(y.max_waiting()) : "-";
+  });
+  add_column("HISTORY", [&](auto& y) { return time(y.history_ms()); });
+  add_column("DEFAULT-TIMEOUT",
+             [&](auto& y) { return time(y.default_timeout_ms()); });
+  add_column("MAX-TIMEOUT", [&](auto& y) { return time(y.max_timeout_ms()); });
+  add_column("DEFAULT-RAM", [](auto& y) {
+    return y.has_default_ram_bytes() ? render_bytes(y.default_ram_bytes())
+                                     : "-";
+  });
   return render_table(heading, rows);
 }
 

@@ -49,6 +49,11 @@ std::string render_bar(double percent, size_t width);
 /// Returns the progress of *x*: the last one reported, or 100 on success.
 double percent_of(const proto::Task& x);
 
+/// Renders the parameters of a run, ordered by name: "day=1 sample=liver".
+std::string
+render_parameters(const google::protobuf::Map<std::string, std::string>& xs,
+                  const char* separator = " ");
+
 /// Renders the table of `coppice tasks`.
 std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now);
 

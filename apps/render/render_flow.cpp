@@ -208,12 +208,7 @@ std::string rest_text(const std::map<std::string, size_t>& left) {
 }
 
 std::string parameters_text(const flow_parameters& xs) {
-  // The order of a protobuf map is undefined.
-  std::map<std::string, std::string> sorted{xs.begin(), xs.end()};
-  std::string out;
-  for (auto& [name, value] : sorted)
-    out += "  " + printable(name) + "=" + shell_quoted({value});
-  return out;
+  return xs.empty() ? "" : "  " + render_parameters(xs, "  ");
 }
 
 std::string what_it_runs(const proto::FlowJob& x) {
@@ -306,6 +301,7 @@ std::string render_run(const proto::Task& run,
   tree.for_each([&](size_t at, const std::string& name) {
     auto& job = jobs[at];
     auto is_shown = jobs.size() <= most_drawn || is_live(job)
+                    || job.has_approval() || job.reason() == proto::REJECTED
                     || job.state() == proto::FAILED
                     || job.state() == proto::TIMED_OUT;
     if (is_shown)

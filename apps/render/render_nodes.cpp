@@ -8,6 +8,7 @@
 #include "apps/render/text.hpp"
 #include "runtime/access/trust_concerns.hpp"
 #include "runtime/health/node_entry.hpp"
+#include "runtime/task/resources.hpp"
 #include "runtime/text/strings.hpp"
 
 #include <algorithm>
@@ -35,9 +36,10 @@ std::string ram_cell(const auto& node) {
 }
 
 std::string gpus_cell(const proto::NodeResources& x) {
-  return x.gpus() == 0
-           ? ""
-           : std::to_string(x.promised_gpus()) + "/" + std::to_string(x.gpus());
+  return x.gpus() == 0 ? ""
+                       : render_gpus(x.promised_gpus() * whole_gpu
+                                     + x.promised_milli_gpus())
+                           + "/" + std::to_string(x.gpus());
 }
 
 std::string node_state_name(const proto::Node& x) {

@@ -21,7 +21,7 @@ constexpr size_t max_work_column_chars = 40;
 constexpr size_t max_result_column_chars = 80;
 
 std::string run_summary_text(const proto::Task& x) {
-  if (has_failed(x.state()))
+  if (has_failed(x.state()) || x.reason() == proto::REJECTED)
     return x.cause();
   if (x.state() == proto::SUCCEEDED)
     return clip(printable(x.result()), max_result_column_chars);
@@ -51,20 +51,26 @@ std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
   for (auto& x : xs) {
     auto has_run = x.began_ms() != 0 && x.state() != proto::SKIPPED;
     auto end = has_ended(x.state()) ? x.changed_ms() : now;
-    rows.push_back({x.id(), x.paused() ? "paused" : shown_state(x),
-                    render_time(x.submitted_ms()),
-                    has_run ? render_duration(end - x.began_ms()) : "",
-                    render_own_time(x), run_summary_text(x)});
+    rows.push_back(
+      {x.id(), x.paused() ? "paused" : shown_state(x),
+       render_time(x.submitted_ms()),
+       has_run ? render_duration(end - x.began_ms()) : "", render_own_time(x),
+       clip(render_parameters(x.parameters()), 80), run_summary_text(x)});
     if (auto& note = rows.back().back(); x.spec().flow().is_from_file())
       note = "from a file" + (x.owner().empty() ? "" : ", by " + x.owner())
              + (note.empty() ? "" : "; " + note);
   }
-  if (std::ranges::any_of(rows, [](auto& row) { return !row[4].empty(); }))
-    return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "FOR", "NOTE"},
-                        rows);
-  for (auto& row : rows)
-    row.erase(row.begin() + 4);
-  return render_table({"ID", "STATE", "SUBMITTED", "TOOK", "NOTE"}, rows);
+  std::vector<std::string> heading{"ID",  "STATE",      "SUBMITTED", "TOOK",
+                                   "FOR", "PARAMETERS", "NOTE"};
+  for (auto column : {5, 4}) {
+    if (std::ranges::any_of(
+          rows, [&](auto& row) { return !row.begin()[column].empty(); }))
+      continue;
+    heading.erase(heading.begin() + column);
+    for (auto& row : rows)
+      row.erase(row.begin() + column);
+  }
+  return render_table(heading, rows);
 }
 
 void add_last_run(const proto::LastRun& x, std::vector<std::string>& row) {

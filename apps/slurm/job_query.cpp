@@ -190,6 +190,7 @@ result<std::vector<proto::Task>> get_tasks(session& self, const words& ids) {
   std::vector<proto::Task> out;
   for (auto& some : in_batches(ids, tasks_per_request)) {
     proto::Request request;
+    request.set_wants_waits(true);
     request.mutable_get()->set_full(true);
     request.mutable_get()->mutable_ids()->Add(some.begin(), some.end());
     auto reply = COPPICE_TRY(self.ask(std::move(request)));
@@ -268,7 +269,9 @@ result<> add_start_times(session& self, std::vector<job_record>& jobs) {
   constexpr size_t max_queries_per_product = 100;
   std::multimap<int, job_record*, std::greater<>> line;
   for (auto& x : jobs)
-    if (x.state == "PENDING" && x.fields["reason"] == "Resources")
+    if (x.state == "PENDING"
+        && (x.fields["reason"] == "Resources"
+            || x.fields["reason"] == "AssociationResourceLimit"))
       line.emplace(x.priority, &x);
   std::map<uint32_t, size_t> queries;
   for (auto& [priority, x] : line) {

@@ -72,9 +72,9 @@ public:
                    "the command of a Slurm job cannot be changed; submit it "
                    "again with sbatch"};
     folder_ = std::filesystem::path{get("COPPICE_ATTEMPT_FOLDER")} / "slurm";
-    auto text = COPPICE_TRY(read_input("script", "-"));
+    auto text = is_interactive_ ? "" : COPPICE_TRY(read_input("script", "-"));
     COPPICE_TRY(enter_job(environment_, count_restarts(id.value()), text));
-    auto argv = prepare_script(text);
+    auto argv = is_interactive_ ? words{} : prepare_script(text);
     set_own_limits(environment_);
     auto tmpdir_warning = prepare_tmpdir();
     auto served = argv ? serve_steps() : argv.error();
@@ -160,6 +160,8 @@ private:
   }
 
   result<> open_streams() {
+    if (is_interactive_)
+      return ok();
     auto values = file_pattern_values(environment_);
     input_ = COPPICE_TRY(open_input(fill_file_pattern(
       value_in(environment_, input_variable, "none"), values)));
@@ -194,7 +196,7 @@ private:
       } else if (signal.number == 0) {
         if (std::exchange(is_for_all, false))
           kill(script, whole_job_signal); // A user has sent just this signal.
-      } else if (signal.number != SIGCHLD) {
+      } else if (signal.number != SIGCHLD && !is_from_terminal(signal.number)) {
         forward(script, signal.number,
                 std::exchange(is_for_all, false)
                   || take_pending_signal(whole_job_signal));
@@ -202,6 +204,13 @@ private:
       if (waitpid(script, &status, WNOHANG) == script)
         return status;
     }
+  }
+
+  /// Returns whether the script has got this signal, too.
+  bool is_from_terminal(int signal) const {
+    return is_interactive_
+           && std::ranges::contains(
+             std::array{SIGINT, SIGQUIT, SIGTSTP, SIGWINCH}, signal);
   }
 
   /// Sends a signal to the script, or once to each process of the job.
@@ -289,6 +298,8 @@ private:
   unique_fd errors_;
   std::string error_path_;
   bool is_stopping_ = false;
+  /// The job has no script, and its arguments are a command for the terminal.
+  bool is_interactive_ = isatty(STDIN_FILENO) != 0;
 };
 
 } // namespace

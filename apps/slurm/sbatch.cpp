@@ -1,6 +1,7 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
+#include "apps/commands/attach/interactive.hpp"
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/follow_run.hpp"
 #include "apps/commands/task/split_option.hpp"
@@ -25,7 +26,7 @@
 #include <iostream>
 #include <thread>
 
-// Submits jobs: sbatch, and srun outside of a job.
+// Submits jobs: sbatch, salloc, and srun outside of a job.
 
 namespace coppice::slurm {
 
@@ -109,6 +110,7 @@ result<> add_own_options(const words& given, proto::TaskSpec& spec) {
   auto okay = args ? expect_words(args.value(), 0, 0, "") : args.error();
   for (auto& name :
        split_list("script split max-failed keep-going wait follow json quiet "
+                  "interactive tty "
                   "stdin folder input readonly-input output resume setup image",
                   " "))
     if (okay && args.value().has(name))
@@ -207,6 +209,39 @@ command_result await_job(session& self, const task_id& id) {
   return static_cast<int>(code);
 }
 
+/// Submits a job, and prints its output until it ends.
+int follow_job(session& self, const parsed_options& options,
+               proto::TaskSpec spec) {
+  std::signal(SIGINT, SIG_DFL); // A shell ignores it in the background.
+  run_follower follower{*self.cluster().value()};
+  if (!follower.prepare(spec))
+    return 1;
+  // Make SIGTERM and SIGHUP cancel the job, as Ctrl-C does.
+  for (auto signal : {SIGTERM, SIGHUP})
+    if (std::signal(signal, [](int) { raise(SIGINT); }) == SIG_IGN)
+      std::signal(signal, SIG_IGN);
+  auto id = submit_job(self, spec);
+  if (id && !options.has("quiet"))
+    self.report("job " + job_number(*id) + " queued and waiting for resources");
+  return id ? static_cast<int>(follower.follow(to_string(*id), true)) : 1;
+}
+
+/// Runs the arguments on the first node of a new job, in this terminal.
+command_result run_in_terminal(session& self, const parsed_options& options) {
+  auto spec = COPPICE_TRY(
+    build_spec(self, split_srun_options(options).first,
+               {options.arguments[0], "", options.arguments}, {}));
+  make_interactive(spec);
+  terminal_user user{*self.cluster().value()};
+  auto id = submit_job(self, spec);
+  if (!id)
+    return 1;
+  if (!options.has("quiet"))
+    self.report("job " + job_number(*id) + " queued and waiting for resources");
+  return static_cast<int>(
+    user.use(to_string(*id), terminal_user::cancel_waiting));
+}
+
 } // namespace
 
 command_result sbatch(session& self, const parsed_options& command_line) {
@@ -235,6 +270,10 @@ command_result srun_as_job(session& self, const parsed_options& options) {
   if (options.has("jobid"))
     return error{ec::conflict,
                  "--jobid works only inside that job; use 'coppice exec'"};
+  if (options.has("pty") && local_window_size())
+    return run_in_terminal(self, options);
+  if (options.has("pty"))
+    self.warn("--pty is ignored without a terminal");
   auto [job, step] = split_srun_options(options);
   auto spec = COPPICE_TRY(build_spec(
     self, job, {options.arguments[0], "#!/bin/sh\nexec srun \"$@\"\n", step},
@@ -244,18 +283,25 @@ command_result srun_as_job(session& self, const parsed_options& options) {
       && (S_ISFIFO(input.st_mode) || S_ISREG(input.st_mode))
       && !options.has("input"))
     self.warn("the job does not get this standard input; use --input FILE");
-  std::signal(SIGINT, SIG_DFL); // A shell ignores it in the background.
-  run_follower follower{*self.cluster().value()};
-  if (!follower.prepare(spec))
-    return 1;
-  // Make SIGTERM and SIGHUP cancel the job, as Ctrl-C does.
-  for (auto signal : {SIGTERM, SIGHUP})
-    if (std::signal(signal, [](int) { raise(SIGINT); }) == SIG_IGN)
-      std::signal(signal, SIG_IGN);
-  auto id = submit_job(self, spec);
-  if (id && !options.has("quiet"))
-    self.report("job " + job_number(*id) + " queued and waiting for resources");
-  return id ? static_cast<int>(follower.follow(to_string(*id), true)) : 1;
+  return follow_job(self, options, spec);
+}
+
+command_result salloc(session& self, const parsed_options& given) {
+  auto options = given;
+  if (options.arguments.empty() && !local_window_size())
+    return error{ec::conflict, "without a terminal, give a command to run"};
+  if (options.arguments.empty())
+    options.arguments = {value_in(own_environment(), "SHELL", "/bin/sh")};
+  if (!options.has("job-name"))
+    options.given.emplace_back("job-name", "interactive");
+  if (local_window_size())
+    return run_in_terminal(self, options);
+  return follow_job(
+    self, options,
+    COPPICE_TRY(build_spec(
+      self, split_srun_options(options).first,
+      {options.arguments[0], "#!/bin/sh\nexec \"$@\"\n", options.arguments},
+      {})));
 }
 
 } // namespace coppice::slurm

@@ -76,8 +76,18 @@ const option_table& sinfo_options();
 const option_table& scancel_options();
 const option_table& scontrol_options();
 
+const option_table& sacctmgr_options();
+
+const option_table& sshare_options();
+
 command_result sbatch(session& self, const parsed_options& options);
 command_result srun(session& self, const parsed_options& options);
+command_result salloc(session& self, const parsed_options& options);
+
+command_result sacctmgr(session& self, const parsed_options& options);
+
+command_result sshare(session& self, const parsed_options& options);
+
 command_result squeue(session& self, const parsed_options& options);
 command_result sacct(session& self, const parsed_options& options);
 command_result sinfo(session& self, const parsed_options& options);

@@ -17,14 +17,16 @@ namespace {
 constexpr auto slurm_help
   = "coppice slurm - run Slurm's commands on this cluster\n"
     "\n"
-    "Usage: coppice slurm sbatch|squeue|sacct|scancel|sinfo|srun|scontrol ...\n"
+    "Usage: coppice slurm COMMAND ...\n"
     "       coppice slurm link FOLDER\n"
+    "\n"
+    "COMMAND is sbatch, srun, salloc, squeue, sacct, scancel, sinfo,\n"
+    "scontrol, sacctmgr or sshare.\n"
     "\n"
     "The commands take Slurm's options, and print what Slurm prints. Each job\n"
     "runs in a folder that its nodes must share with you.\n"
     "\n"
-    "'link' creates the seven commands in FOLDER. With that folder in your "
-    "PATH,\n"
+    "'link' creates the commands in FOLDER. With that folder in your PATH,\n"
     "scripts and workflow tools that call them run unchanged.\n"
     "\n"
     "Example: coppice slurm sbatch --mem=4G job.sh\n";
@@ -42,6 +44,10 @@ struct slurm_command {
 constexpr slurm_command slurm_commands[] = {
   {"sbatch", "[SCRIPT [ARGUMENT...]]", sbatch_options, sbatch, true},
   {"srun", "COMMAND [ARGUMENT...]", srun_options, srun, true},
+  {"salloc", "[COMMAND [ARGUMENT...]]", salloc_options, salloc, true},
+  {"sacctmgr", "list|show user|account|association|qos ...", sacctmgr_options,
+   sacctmgr},
+  {"sshare", "", sshare_options, sshare},
   {"squeue", "", squeue_options, squeue},
   {"sacct", "", sacct_options, sacct},
   {"sinfo", "", sinfo_options, sinfo},

@@ -69,7 +69,7 @@ void set_fleet_defaults(node_config& x) {
   if (!x.origins.contains("cluster.name"))
     x.cluster.name = x.invitation.cluster();
   if (!x.origins.contains("worker.gpus"))
-    x.worker.gpus = find_gpus().names;
+    x.worker.gpus = find_gpus("/", list_nvidia_gpus()).names;
   x.worker.labels.emplace("fleet", x.fleet());
   if (auto* scratch = std::getenv("TMPDIR"); x.data.dir.empty())
     x.data.dir = scratch && *scratch ? scratch : "/var/tmp";

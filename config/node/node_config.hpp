@@ -277,7 +277,8 @@ struct node_config {
     uint64_t folders_max_bytes = uint64_t{10} << 30;
     /// See `environment_shelf`.
     ms environments_keep{std::chrono::hours{7 * 24}};
-    uint64_t environments_max_bytes = uint64_t{20} << 30;
+    /// Absent: it depends on the size of the disk.
+    std::optional<uint64_t> environments_max_bytes;
     /// Maximum size of the output kept of one attempt or service.
     uint64_t output_max_bytes = uint64_t{1} << 30;
     /// Address to which gateways send requests for services on this node. The

@@ -371,6 +371,16 @@ void add_cluster(std::vector<option>& xs) {
     [](auto& x) -> auto& { return x.cluster.upgrade_after; }));
 }
 
+result<std::optional<uint64_t>> parse_size_or_auto(std::string_view x) {
+  if (x == "auto")
+    return std::optional<uint64_t>{};
+  return std::optional{COPPICE_TRY(parse_size(x, {0, 1'024 * TiB}))};
+}
+
+std::string show_size_or_auto(const std::optional<uint64_t>& x) {
+  return x ? show_size(*x) : "auto";
+}
+
 void add_worker(std::vector<option>& xs) {
   xs.push_back(make(
     {"worker.managers", "Addresses of managers to join, separated by commas. "
@@ -386,15 +396,7 @@ void add_worker(std::vector<option>& xs) {
      "Memory that tasks can reserve with --ram. 'auto' is the memory of the "
      "machine or its control group, minus 10% or 4 GiB, whichever is less."},
     "SIZE|auto", "", [](auto& x) -> auto& { return x.worker.ram_bytes; },
-    [](std::string_view x) -> result<std::optional<uint64_t>> {
-      if (x == "auto")
-        return std::optional<uint64_t>{};
-      auto bytes = COPPICE_TRY(parse_size(x, {0, 1'024 * TiB}));
-      return std::optional{bytes};
-    },
-    [](const std::optional<uint64_t>& x) {
-      return x ? show_size(*x) : "auto";
-    }));
+    parse_size_or_auto, show_size_or_auto));
   xs.push_back(make(
     {"worker.gpus", "GPUs that tasks can reserve with --gpus: their indexes or "
                     "UUIDs, separated by commas, or 'auto' for all. Tasks "
@@ -443,12 +445,13 @@ void add_worker(std::vector<option>& xs) {
      "kept after its last use."},
     {1s, 24h * 3650},
     [](auto& x) -> auto& { return x.worker.environments_keep; }));
-  xs.push_back(size(
+  xs.push_back(make(
     {"worker.environments_max",
      "Total size of built environments and container images above which unused "
-     "ones are removed."},
-    {0, 1024 * TiB},
-    [](auto& x) -> auto& { return x.worker.environments_max_bytes; }));
+     "ones are removed. 'auto' is a quarter of the disk, and at least 20 GiB."},
+    "SIZE|auto", "",
+    [](auto& x) -> auto& { return x.worker.environments_max_bytes; },
+    parse_size_or_auto, show_size_or_auto));
   xs.push_back(size(
     {"worker.output_max",
      "Maximum size of the log output kept for one running attempt or service. "

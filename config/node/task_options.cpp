@@ -10,12 +10,14 @@
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/stop_signal.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "runtime/task/resources.hpp"
 #include "runtime/text/strings.hpp"
 
 #include <fmt/format.h>
 
 #include <algorithm>
 #include <chrono>
+#include <cmath>
 #include <iterator>
 #include <utility>
 #include <vector>
@@ -49,6 +51,23 @@ result<uint64_t> parse_ram(std::string_view text) {
     return refuse_value(text, "is not a size from 8M to 1024T with its unit, "
                               "such as 512M or 1.5G");
   return bytes;
+}
+
+/// A part is rounded down, so that three tasks with 0.3333 share a GPU.
+result<> set_gpus(proto::TaskResources& to, std::string_view text) {
+  constexpr auto max_gpus = 1'000;
+  auto rest = text;
+  auto n = text.empty() || text.find_first_not_of("0123456789.") != text.npos
+             ? -1
+             : take_c_double(rest);
+  if (!rest.empty() || n < 0 || n > max_gpus
+      || (n != std::floor(n) && (n > 1 || n < 1.0 / whole_gpu)))
+    return refuse_value(text, "is not a whole number up to 1000, or a part of "
+                              "one GPU such as 0.25");
+  const resources size{0, 0, 0, static_cast<uint32_t>(n * whole_gpu + 1e-6)};
+  to.set_gpus(size.whole_gpus());
+  to.set_milli_gpus(size.gpu_part());
+  return ok();
 }
 
 result<proto::RetryOn> parse_retry_rule(std::string_view text) {
@@ -184,6 +203,8 @@ result<> assign_option(const option_field& option, const std::string& text,
   auto& rule = option.value;
   if (rule.kind == value_kind::variable)
     return add_variable(to, text);
+  if (rule.kind == value_kind::gpus)
+    return set_gpus(*to.mutable_exec()->mutable_resources(), text);
   if (rule.kind == value_kind::image)
     return set_image(*to.mutable_exec()->mutable_runs_in(), text);
   if (rule.kind < value_kind::node_names)
@@ -203,7 +224,7 @@ result<> assign_option(const option_field& option, const std::string& text,
 std::string export_task_options() {
   auto kinds
     = split("text bytes path file readonly_file flag count priority "
-            "factor duration size ram signal stop_signal retry_rule "
+            "factor duration size ram gpus signal stop_signal retry_rule "
             "image variable node_name node_names error_codes exit_codes",
             ' ');
   auto shapes = split("single list table flag", ' ');

@@ -137,11 +137,18 @@ const option_table& sbatch_options() {
 const option_table& srun_options() {
   static const auto out = with_common_options(
     {"exact jobid= kill-on-bad-exit|K? label|l mpi= overlap "
-     "preserve-env|E relative|r= unbuffered|u whole",
+     "preserve-env|E pty relative|r= unbuffered|u whole",
      "accel-bind= cpu-bind|cpu_bind= disable-status|X "
      "resv-ports? slurmd-debug= wait|W=",
      "bcast? epilog= het-group= immediate|I? multi-prog "
-     "prolog= pty task-epilog= task-prolog= test-only x11?"});
+     "prolog= task-epilog= task-prolog= test-only x11?"});
+  return out;
+}
+
+const option_table& salloc_options() {
+  static const auto out
+    = with_common_options({"", "bell kill-command|K? no-bell wait-all-nodes=",
+                           "immediate|I? no-shell x11?"});
   return out;
 }
 

@@ -13,6 +13,8 @@ const option_table& sbatch_options();
 
 const option_table& srun_options();
 
+const option_table& salloc_options();
+
 /// The option lines at the top of a batch script.
 struct directives {
   /// The words of all `#SBATCH` lines, and of all `#COPPICE` lines.

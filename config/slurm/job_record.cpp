@@ -75,7 +75,19 @@ std::string slurm_reason_of(const proto::Task& x, const std::string& state) {
     return std::ranges::any_of(x.dependencies(), is_blocked)
              ? "DependencyNeverSatisfied"
              : "Dependency";
-  return x.due_ms() != 0 ? "BeginTime" : "Resources";
+  if (x.due_ms() != 0)
+    return "BeginTime";
+  switch (x.wait().cause()) {
+    case proto::QueueWait::NO_NODE:
+      return "ReqNodeNotAvail";
+    case proto::QueueWait::CAP:
+      return "AssociationResourceLimit";
+    case proto::QueueWait::POOL:
+      return x.has_piece() || x.has_pieces() ? "JobArrayTaskLimit"
+                                             : "Dependency";
+    default:
+      return "Resources";
+  }
 }
 
 /// Returns STATUS:SIGNAL.

@@ -5,9 +5,7 @@
 import { html, useRef, useState } from '../base.js';
 import { ask, askTasks, mayRunCode, usePolled } from '../api.js';
 import { Action, Cause, Empty, Mark, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
-import {
-  count, date, day, durationOf, hasEnded, hasFailed, minute, ownTime, plural, shownState, stateWord, took,
-} from '../words.js';
+import { count, date, day, durationOf, hasEnded, hasFailed, minute, ownTime, parametersOf, plural, shownState, stateWord, took } from '../words.js';
 import { Schedule } from './triggers.js';
 
 /** @typedef {import('../words.js').Json} Json */
@@ -112,7 +110,8 @@ const RunRow = ({ run }) => html`<tr><td class="mono"><a href="#/flows/${run.id}
   <td><${State} state=${shownState(run)} /></td>
   <td class="whole"><${When} ms=${run.submittedMs} />${ownTime(run) && `, for ${ownTime(run)}`}</td>
   <td class="num">${took(durationOf(run))}</td>
-  <td class="cut soft wide">${hasFailed(run.state) ? html`<${Cause} of=${run} />`
+  <td class="cut soft wide">${run.parameters && html`<b>${parametersOf(run)}</b> `}${run.cause
+    ? html`<${Cause} of=${run} />`
     : run.result ?? run.progress?.message}</td></tr>`;
 
 /** @param {{run: Run}} props */

@@ -6,7 +6,7 @@ import { html } from '../base.js';
 import { askTasks, isMember, isStale, may, memoryOf, useLive, usePolled } from '../api.js';
 import { Action, Ago, Bar, Empty, Mark, Section, Spark, State, Taken, Title } from '../parts.js';
 import { History } from '../plot.js';
-import { bytes, count, describeUsage, plural, processors, titleOf, took } from '../words.js';
+import { bytes, count, describeUsage, gpus, plural, processors, titleOf, took } from '../words.js';
 import { Regenerations } from './regenerations.js';
 
 export function nodeState(x) {
@@ -28,7 +28,7 @@ function summaryOf(nodes) {
 
 /** @param {import('../words.js').Json} x The resources of a worker. */
 const describeResources = (x) => `Memory of tasks: ${bytes(x.usedRamBytes)} used, ${bytes(x.promisedRamBytes)} promised`
-  + ` of ${bytes(x.ramBytes)}.${x.gpus ? ` GPUs: ${x.promisedGpus ?? 0} promised of ${x.gpus}.` : ''}`;
+  + ` of ${bytes(x.ramBytes)}.${x.gpus ? ` GPUs: ${gpus(x.promisedGpus, x.promisedMilliGpus)} promised of ${x.gpus}.` : ''}`;
 
 /** @param {import('../words.js').Json} x The resources of a worker. */
 const describeLoad = (x) => `The machine has a load of ${processors(x.load)} on ${plural(x.processors, 'processor')}.`
@@ -46,7 +46,8 @@ function Row({ x, leads, withGpus }) {
     ${['usedRamBytes', 'promisedRamBytes', 'ramBytes'].map((key) => html`
       <td class="num whole">${x.resources && bytes(x.resources[key])}</td>`)}
     <td class="num whole" title=${x.disk && describeDisk(x.disk)}>${x.disk && bytes(x.disk.freeBytes)}</td>
-    ${withGpus && html`<td>${x.resources?.gpus && `${x.resources.promisedGpus ?? 0}/${x.resources.gpus}`}</td>`}
+    ${withGpus && html`<td>${x.resources?.gpus
+      && `${gpus(x.resources.promisedGpus, x.resources.promisedMilliGpus)}/${x.resources.gpus}`}</td>`}
     <td class="wide" title=${memory && bytes(memory.vital.value)}>
       <${Spark} values=${memory?.values} label="memory" /></td>
     <td class="wide soft">${leads || (x.manager ? 'nothing' : 'a worker')}</td>

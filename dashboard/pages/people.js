@@ -5,7 +5,7 @@
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
 import { Empty, Section, Trouble } from '../parts.js';
-import { bytes, count } from '../words.js';
+import { bytes, count, gpus } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
@@ -22,7 +22,7 @@ const Product = ({ x: { name, held = {}, limits = {} } }) => html`<tr>
   <td class="num">${limits.share ?? 1}</td>
   <td class="num whole">${ofCap(count(held.slots), limits.maxSlots, count)}</td>
   <td class="num whole">${ofCap(bytes((held.ramMib ?? 0) * 2 ** 20), limits.maxRamBytes, bytes)}</td>
-  <td class="num whole">${ofCap(count(held.gpus), limits.maxGpus, count)}</td>
+  <td class="num whole">${ofCap(gpus(held.gpus, held.milliGpus), limits.maxGpus, count)}</td>
   <td class="num whole">${capOrNone(limits.maxWaiting, count)}</td>
   <td class="num whole">${capOrNone(limits.maxFileBytes, bytes)}</td></tr>`;
 

@@ -8,6 +8,7 @@ import { CauseOutput } from '../output.js';
 import { Action, Cause, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
 import { Graph, groupJobs, inOrder, longestWay } from '../graph.js';
 import { causeOf, clock, count, hasEnded, hasFailed, ownTime, plural, stateWord, took, whyNotRun } from '../words.js';
+import { Approval } from './approval.js';
 import { Change } from './change.js';
 import { Files } from './files.js';
 
@@ -98,7 +99,7 @@ function UseLatest({ path, run }) {
       Keep the results of other finished jobs even if they have changed</label><//>`;
 }
 
-const Actions = ({ id, run, person }) => {
+const Actions = ({ id, run }) => {
   const path = `v1/tasks/${id}`;
   if (hasEnded(run.state)) {
     return html`${run.state !== 'SUCCEEDED' && html`<${Change} task=${run} />
@@ -106,10 +107,7 @@ const Actions = ({ id, run, person }) => {
       what="Jobs that succeeded are kept. Those that failed run again, and all that depend on them." />`}
       <${UseLatest} path=${path} run=${run} />`;
   }
-  return mayStop(run) && html`${person && html`<${Action} name="Approve ${person.name}"
-      path="v1/tasks/${person.id}/resume" isAllowed=${mayChange(run)}
-      what="The run continues after '${person.name}'." />`}
-    <${Change} task=${run} />${run.paused
+  return mayStop(run) && html`<${Change} task=${run} />${run.paused
     ? html`<${Action} name="Resume" path="${path}/resume" what="Its jobs start again when they are due." />`
     : html`<${Action} name="Pause" path="${path}/pause" what="No further jobs start; running ones continue." />`}
     <${Action} name="Cancel" danger path="${path}/cancel"
@@ -157,7 +155,8 @@ export function Run({ run, why, notes, children }) {
     <${Title} sub=${html`run ${id}${ownTime(run) && ` for ${ownTime(run)}`}, started <${When} ms=${begin} />
       ${parameters && `, with ${parameters}`}`}
       actions=${html`${run.parent && html`<${Rerun} job=${run} />`}
-        <${Actions} id=${id} run=${run} person=${jobs.find((x) => x.person)} />`}>
+        ${jobs.filter((x) => x.approval).map((x) => html`<${Approval} key=${x.id} job=${x} owner=${run} />`)}
+        <${Actions} id=${id} run=${run} />`}>
       ${flow?.flow?.name ? html`<a href="#/flows/${flow.flow.name}">${flow.flow.name}</a>` : run.name}<//>
     <${Trouble} why=${why ?? trouble} />
     <${Story} run=${run} jobs=${jobs} failed=${failed} way=${way} endMs=${endMs}>${notes}<//>

@@ -7,6 +7,7 @@ import { mayChange, mayStop, usePolled } from '../api.js';
 import { CauseOutput, TaskOutput } from '../output.js';
 import { Action, Ago, Bar, Rerun, Section, State, Title, Trouble } from '../parts.js';
 import { bytes, causeOf, count, date, hasEnded, pieceName, shownState, took, whyNotRun } from '../words.js';
+import { Approval } from './approval.js';
 import { Change } from './change.js';
 import { Files } from './files.js';
 import { LiveUsage, Outlook } from './live_usage.js';
@@ -33,6 +34,7 @@ const Actions = ({ id, task, again }) => {
       <${Action} name="Try again" path="${path}/retry" done=${again} isAllowed=${mayChange(task)}
       what="It is queued again under the same id, and resumes from its last checkpoint if it has one." />`;
   }
+  if (task.approval) return html`<${Approval} job=${task} owner=${task} done=${again} />`;
   return mayStop(task) && html`<${Change} task=${task} done=${again} />${task.paused
     ? html`<${Action} name="Resume" path="${path}/resume" done=${again}
         what="It continues as soon as a node has a free slot." />`

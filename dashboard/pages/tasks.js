@@ -6,7 +6,7 @@ import { html, useCallback, useEffect, useRef, useState } from '../base.js';
 import { ask, mayChange, myName, useLive } from '../api.js';
 import { Action, Ago, Done, Empty, State, Trouble, When } from '../parts.js';
 import { LongList } from '../table.js';
-import { causeOf, count, describeUsage, hasEnded, plural, shownState, titleOf, took } from '../words.js';
+import { causeOf, count, describeUsage, hasEnded, parametersOf, plural, shownState, titleOf, took } from '../words.js';
 
 // The filter of each tab, its label, its states, and their names in the counts. Failures have a list of their own.
 const tabs = [
@@ -17,10 +17,11 @@ const tabs = [
 const page = 500;
 const columns = ['State', 'Id', 'Task', 'Product', 'Done', 'Message', 'Node, or end', 'Took', 'Owner'];
 
-const messageOf = (x) => causeOf(x) ?? x.progress?.message ?? (x.usage && describeUsage(x.usage));
+const messageOf = (x) => causeOf(x) ?? x.wait?.text ?? x.progress?.message ?? (x.usage && describeUsage(x.usage));
 
 const Row = (x) => html`<${State} state=${shownState(x)} /><span class="mono soft" role="cell">${x.id}</span>
-  <span role="cell">${titleOf(x)}</span><span class="soft" role="cell">${x.product}</span>
+  <span role="cell">${titleOf(x)}${x.parameters && ` ${parametersOf(x)}`}</span>
+  <span class="soft" role="cell">${x.product}</span>
   ${!x.product || (hasEnded(x.state) && x.state !== 'FAILED') ? html`<span role="cell"></span>`
     : html`<${Done} percent=${x.progress?.percent} state=${x.state} />`}
   <span class="soft" role="cell" title=${causeOf(x)}>${messageOf(x)}</span>

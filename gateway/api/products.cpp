@@ -4,6 +4,7 @@
 #include "gateway/api/handlers.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/share/usage_query.hpp"
 #include "runtime/text/duration.hpp"
 
 namespace coppice::api {
@@ -38,15 +39,14 @@ http::response answer_product(const call& x, const proto::Reply& reply) {
 
 /// Builds the cluster request for the route that reports usage.
 result<proto::Request> ask_usage(const call& x) {
-  auto since
-    = COPPICE_TRY(parse_duration(x.parameter("since").value_or("30d")));
-  auto by = x.parameter("by").value_or("product");
-  if (by != "product" && by != "owner")
-    return error{ec::invalid_argument, "'by' must be product or owner"};
+  auto given = [&](const char* name) {
+    return std::optional<std::string>{x.parameter(name)};
+  };
   proto::Request request;
-  auto& usage = *request.mutable_usage();
-  usage.set_since_ms(wall_clock_ms() - since.count());
-  usage.set_by_owner(by == "owner");
+  auto& usage = *request.mutable_usage()
+    = COPPICE_TRY(to_request({given("since"), given("until"), given("month"),
+                              given("by").value_or("product")},
+                             wall_clock_ms()));
   usage.set_product(std::string{x.parameter("product").value_or("")});
   usage.set_owner(std::string{x.parameter("owner").value_or("")});
   return request;
@@ -76,7 +76,8 @@ void add_product_routes(std::vector<route>& xs) {
   add("/v1/products", "listProducts", {ask_products, answer_products});
   add("/v1/products/{product}", "getProduct", {ask_product, answer_product});
   add("/v1/usage", "getUsage", {ask_usage, answer_usage});
-  xs.back().parameters = {{"since"}, {"by"}, {"product"}, {"owner"}};
+  xs.back().parameters
+    = {{"since"}, {"until"}, {"month"}, {"by"}, {"product"}, {"owner"}};
   add("/v1/people", "listPeople", {ask_people, answer_people});
   xs.back().least = proto::ADMIN;
 }

@@ -14,6 +14,7 @@
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/strings.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -57,6 +58,7 @@ result<> read_order(const call& x, proto::ListRequest& out) {
 
 result<proto::Request> ask_list(const call& x) {
   proto::Request request;
+  request.set_wants_waits(true);
   auto& list = *request.mutable_list();
   list.set_product(std::string{x.parameter("product").value_or("")});
   if (auto after = x.parameter("after")) {
@@ -353,6 +355,15 @@ result<proto::Request> ask_hold(const call& x) {
   return request;
 }
 
+template <proto::TaskAction::Kind Decision>
+result<proto::Request> ask_decision(const call& x) {
+  auto request = COPPICE_TRY(ask_hold<false>(x));
+  request.mutable_hold()->set_decision(Decision);
+  request.mutable_hold()->set_reason(
+    to_valid_utf8(x.parameter("reason").value_or("")));
+  return request;
+}
+
 http::response answer_hold(const call&, const proto::Reply& x) {
   return answer_one(x.hold());
 }
@@ -413,6 +424,14 @@ void add_task_routes(std::vector<route>& xs) {
       question{ask_hold<false>, answer_hold});
   add("POST", "/v1/tasks/{id}/resume", "resumeTask",
       question{ask_hold<true>, answer_hold});
+  add("POST", "/v1/tasks/{id}/approve", "approveTask",
+      question{ask_decision<proto::TaskAction::APPROVED>, answer_hold})
+    .parameters
+    = {{"reason"}};
+  add("POST", "/v1/tasks/{id}/reject", "rejectTask",
+      question{ask_decision<proto::TaskAction::REJECTED>, answer_hold})
+    .parameters
+    = {{"reason"}};
 }
 
 } // namespace coppice::api

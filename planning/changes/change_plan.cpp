@@ -6,9 +6,11 @@
 #include "planning/changes/change_notes.hpp"
 #include "planning/changes/change_target.hpp"
 #include "planning/job_ends.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/private_env.hpp"
+#include "runtime/spec/product_defaults.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/submit_item.hpp"
@@ -21,6 +23,7 @@
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/time_util.h>
 
@@ -184,6 +187,10 @@ private:
       auto named = with_option_keys(okay.error());
       return named.message.starts_with("kind: ") ? okay.error() : named;
     }
+    if (x.has_spec
+        && (changes_option(change, "timeout")
+            || changes_option(change, "attempt_timeout")))
+      COPPICE_TRY(check_max_timeout(out, terms_.max_timeout_ms));
     return out;
   }
 
@@ -200,12 +207,15 @@ private:
     return item;
   }
 
-  static void set_spec(const change_target& x, const proto::SpecChange& change,
-                       const proto::TaskSpec& after,
-                       proto::ChangeCommand::Item& item) {
+  void set_spec(const change_target& x, const proto::SpecChange& change,
+                const proto::TaskSpec& after,
+                proto::ChangeCommand::Item& item) const {
     if (!x.has_spec)
       return;
     describe_spec(after, *item.mutable_task());
+    if (get_format(view_) >= safe_defaults_format)
+      item.mutable_task()->set_owner_key(
+        owner_key(get_owner(view_, outermost_of(view_, x.id))));
     item.mutable_task()->set_spec(after.SerializeAsString());
     auto keys = changed_options(change, x.spec, after);
     // With new excludes, the next attempt can use a folder that did not fit

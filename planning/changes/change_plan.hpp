@@ -21,6 +21,8 @@ struct change_context {
   size_t max_payload = 0;
   /// Unix time in milliseconds.
   int64_t date_ms = 0;
+  /// See `ProductLimits`.
+  int64_t max_timeout_ms = 0;
 };
 
 struct change_plan {

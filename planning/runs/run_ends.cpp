@@ -4,6 +4,7 @@
 #include "planning/runs/run_ends.hpp"
 
 #include "runtime/event/event_data.hpp"
+#include "runtime/share/owner.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/utf8.hpp"
 
@@ -40,7 +41,11 @@ std::string render_end(const proto::RunEnd& x, std::string_view prefix,
   if (is_lost)
     add("result_lost", x.error().message());
   if (has_failed(x.state())) {
-    add("of", of);
+    add("of", x.product().empty()
+                ? of
+                : "task " + x.id()
+                    + (x.name().empty() ? "" : " (" + x.name() + ')') + " of "
+                    + of);
     add("cause", x.cause().text());
     add("logs", x.cause().path());
   }
@@ -49,8 +54,7 @@ std::string render_end(const proto::RunEnd& x, std::string_view prefix,
   if (!x.product().empty()) {
     add("task", x.id());
     add("task_name", x.name());
-    add("owner",
-        x.owner().substr(0, x.owner().size() - x.owner().ends_with('?')));
+    add("owner", std::string{bare_owner(x.owner())});
   }
   return out;
 }

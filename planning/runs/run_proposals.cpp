@@ -12,12 +12,14 @@
 #include "runtime/progress/result_text.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/utf8.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/query/cause_query.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
+#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -108,6 +110,11 @@ void run_proposals::add_spec(const job_decision& x,
     turn.set_anew(x.anew);
     turn.set_always(job.run_if() == proto::ALWAYS);
     turn.set_approve(job.approve());
+    if (job.approve() && get_format(view) >= safe_defaults_format) {
+      *turn.mutable_approval()->mutable_approvers() = job.approvers();
+      turn.mutable_approval()->set_due_ms(
+        to_milliseconds(job.approve_within()).count());
+    }
     out.spec = spec.value()->SerializeAsString();
     out.awaits_outputs = awaits_outputs(*spec.value());
   }
@@ -124,15 +131,26 @@ run_proposals::make_end(uint32_t attempts,
     return out;
   }
   auto jobs = parts_of(id, run);
-  if (!failed.empty()) {
-    auto others = failed.size() - 1;
+  auto faults = failed;
+  std::erase_if(faults, [&](uint32_t job) {
+    auto row = get_task(view, jobs.at(job));
+    return row && row->reason() == proto::REJECTED;
+  });
+  if (!faults.empty()) {
+    auto others = faults.size() - 1;
     auto rest = others == 0
-                  ? " failed" + error_of(view, jobs.at(failed.front()))
+                  ? " failed" + error_of(view, jobs.at(faults.front()))
                   : " and " + std::to_string(others) + " more jobs failed";
     auto out = fail(proto::JOB_FAILED, "job_failed",
-                    maker.job(failed.front()).name() + rest);
+                    maker.job(faults.front()).name() + rest);
+    add_cause(faults, out);
+    // Another round would ask for a rejected approval again.
+    out.set_again(run.tries() + 1 < attempts && faults.size() == failed.size());
+    return out;
+  }
+  if (!failed.empty()) {
+    auto out = end_as(proto::CANCELLED, proto::REJECTED);
     add_cause(failed, out);
-    out.set_again(run.tries() + 1 < attempts);
     return out;
   }
   auto read = end_reader(view, jobs);

@@ -170,8 +170,11 @@ void dispatcher::pick_one(queue_reader& queue, const queued_task& task,
   auto id = task.id();
   if (x.after == dispatching::just_before(task.at)) {
     x.after = task.at;
+    x.kept_turn.reset();
     promotions_.picked(id, x.task_class, now_);
   }
+  if (auto& last = x.in->product->last_turn; last == 0 || *x.owner_turn != last)
+    *x.owner_turn = ++last;
   if (x.ahead
       && std::erase_if(x.ahead->tasks, [&](auto& y) { return y.at == task.at; })
            > 0

@@ -32,8 +32,8 @@ namespace coppice {
 /// (JOB_SCHEDULER). It keeps no object per waiting task, only the pairs of
 /// product and class that may have waiting tasks, a queue cursor for each pair,
 /// and the picks that are not committed yet. The `share_book` decides which
-/// product is next. Within a product, priority and age decide among the tasks
-/// that fit.
+/// product is next. Within a product, priority decides among the tasks that
+/// fit; then their owners take turns, each with their oldest task.
 ///
 /// Tasks that wait in other shards take part in each round of picks. The
 /// capacity that they would get is left free for their own leader to assign.
@@ -88,10 +88,11 @@ public:
   /// @param size What a task takes; 0 slots count as 1.
   /// @param pools Pools that must each have a free place when a task starts.
   /// @param nodes Number of nodes on each of which a task takes *size*.
+  /// @param owner Any number that is the same for all classes of one owner.
   void define_class(uint32_t task_class, const std::string& kind,
                     const std::vector<std::string>& labels, resources size = 1,
                     const std::vector<pool_limit>& pools = {},
-                    uint32_t nodes = 1);
+                    uint32_t nodes = 1, uint32_t owner = 0);
 
   /// Forgets all classes except those in *used*, and those that picks, claims,
   /// reservations or other shards refer to.
@@ -272,6 +273,10 @@ public:
   /// starts.
   start_forecast forecast(queue_reader& queue, uint32_t product,
                           uint32_t task_class, const queue_position& at);
+
+  /// Like `forecast`, but only about pools and caps, which is cheap.
+  start_forecast quota_forecast(queue_reader& queue, uint32_t product,
+                                uint32_t task_class, const queue_position& at);
 
   /// Describes each product with ready queues in one line, for operators.
   std::vector<std::string> describe_waiting() const;

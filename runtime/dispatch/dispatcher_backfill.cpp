@@ -104,9 +104,9 @@ dispatcher::placement dispatcher::find_place(queue_reader& queue,
   if (out.on && !packs)
     return out;
   auto rank = [&](const placement& y) {
-    return std::tuple{y.fills_gap,
-                      x.size.gpus == 0 && y.on->offered.total.gpus > 0,
-                      y.on->unused.idle[x.size.scarcest()]};
+    return std::tuple{
+      y.fills_gap, x.size.milli_gpus == 0 && y.on->offered.total.milli_gpus > 0,
+      y.on->unused.idle[x.size.scarcest()]};
   };
   for (auto& [key, worker] : reserved_workers_)
     if (auto where = place_in_gap(queue, task, *worker);

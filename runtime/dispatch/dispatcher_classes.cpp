@@ -16,10 +16,10 @@ void dispatcher::define_class(uint32_t task_class, const std::string& kind,
                               const std::vector<std::string>& labels,
                               resources size,
                               const std::vector<pool_limit>& pools,
-                              uint32_t nodes) {
+                              uint32_t nodes, uint32_t owner) {
   if (!known_class(task_class))
     classes_[task_class]
-      = {&shape_of(kind, labels, size, nodes, std::nullopt), pools};
+      = {&shape_of(kind, labels, size, nodes, std::nullopt), pools, owner};
 }
 
 dispatcher::task_shape&

@@ -49,8 +49,8 @@ dispatcher::nearest_worker(queue_reader& queue, const task_shape& x,
   if (keys.empty())
     return best;
   auto is_suitable = [&, first = best](const worker_state& w, uint64_t bytes) {
-    auto wastes_gpus = x.size.gpus == 0 && w.offered.total.gpus > 0
-                       && first->offered.total.gpus == 0;
+    auto wastes_gpus = x.size.milli_gpus == 0 && w.offered.total.milli_gpus > 0
+                       && first->offered.total.milli_gpus == 0;
     return &w == first
            || (x.matching.contains(w.what) && w.room.fits(x.size)
                && w.room.idle.covers(x.size) && !wastes_gpus

@@ -61,7 +61,7 @@ dispatcher::worker_list dispatcher::free_sites(queue_reader& queue,
     return std::tuple{
       std::ranges::count(avoided, w->key.node) > 0,
       !own || w->ahead_of(own->what.number).size() == w->plan.size(),
-      x.size.gpus == 0 && w->offered.total.gpus > 0,
+      x.size.milli_gpus == 0 && w->offered.total.milli_gpus > 0,
       w->unused.idle[x.size.scarcest()], w->key};
   });
   for (auto& group : by_network(all))

@@ -25,7 +25,9 @@ resources caps_for(const proto::ProductLimits& x, const resources& size) {
           x.has_max_ram_bytes() && size.ram_mib > 0
             ? ram_to_book(x.max_ram_bytes())
             : UINT64_MAX,
-          x.has_max_gpus() && size.gpus > 0 ? x.max_gpus() : UINT32_MAX};
+          0,
+          x.has_max_gpus() && size.milli_gpus > 0 ? x.max_gpus() * whole_gpu
+                                                  : UINT32_MAX};
 }
 
 /// Like a stuck reservation on a worker, one in a quota is suspended at
@@ -109,8 +111,13 @@ dispatcher::first_admitted(queue_reader& queue, product_state& x) {
 bool dispatcher::may_pass(queue_reader& queue, queued_task& task,
                           const queued_task& first,
                           dispatching::pool_state* pool) {
+  // Shards do not know each other's turns.
+  auto is_ahead
+    = task.queue->shape->is_foreign || first.queue->shape->is_foreign
+        ? task.at <= first.at
+        : task.place() <= first.place();
   // With a reservation on a worker, each of the two would wait for the other.
-  if (task.at <= first.at
+  if (is_ahead
       || (task.at.priority == first.at.priority && reservation_of(task)))
     return true;
   auto& x = *first.queue;
@@ -118,6 +125,7 @@ bool dispatcher::may_pass(queue_reader& queue, queued_task& task,
   auto size = pool ? 1 : task.queue->shape->charge();
   if (quota_for(queue, x, pool).idle().less(wanted.size).covers(size))
     return true;
+  x.keep_turn();
   auto& wait = pool ? pool->wait : x.in->product->cap_wait;
   if (wait.at != first.at)
     wait = {first.at, now_};

@@ -39,7 +39,8 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
     for (auto& [number, x] : product->ready_lanes)
       if (!x->shape->is_foreign && !x->shape->is_private_queue)
         line[{shares_.rank_of(product->number, x->shape->size),
-              (*x->queues.begin())->after, number}]
+              (*x->queues.begin())->place_of((*x->queues.begin())->after),
+              number}]
           = x;
   proto::Demand out;
   for (auto& x : std::exchange(clearings_, {}))

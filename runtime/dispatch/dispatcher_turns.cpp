@@ -148,6 +148,7 @@ dispatcher::observe_first(queue_reader& queue, product_state& x) {
     promotions_.reset(x.number);
     return std::nullopt;
   }
+  first->queue->keep_turn();
   promotions_.observe(queue, shares_.rank_of(x.number),
                       {first->at, first->queue->task_class});
   return first;

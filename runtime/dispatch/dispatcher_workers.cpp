@@ -147,7 +147,7 @@ void dispatcher::offer(const worker_key& worker,
   auto key = profile_key{kinds, labels};
   if (named_.contains(worker.node))
     key.second.push_back(std::string{node_label_prefix} + worker.node);
-  if (slots.total.gpus > 0)
+  if (slots.total.milli_gpus > 0)
     key.second.emplace_back(has_gpus_label);
   sort_unique(key.first);
   sort_unique(key.second);
@@ -226,8 +226,9 @@ dispatcher::best_worker(const task_shape& x, bool packs, bool only_unwanted,
   auto by = x.size.scarcest();
   // Other tasks leave the workers with GPUs to those that need them.
   auto is_better = [&](const worker_state* a, const worker_state* b) {
-    auto wastes
-      = [&](auto* w) { return x.size.gpus == 0 && w->offered.total.gpus > 0; };
+    auto wastes = [&](auto* w) {
+      return x.size.milli_gpus == 0 && w->offered.total.milli_gpus > 0;
+    };
     return wastes(a) != wastes(b) ? wastes(b) : most_free{by}(a, b) != packs;
   };
   worker_state* best = nullptr;
@@ -236,17 +237,25 @@ dispatcher::best_worker(const task_shape& x, bool packs, bool only_unwanted,
         i != last && (!best || is_better(*i, best)))
       best = *i;
   };
+  worker_state* sharing = nullptr;
+  auto part_of = [](auto* w) { return w->room.idle.gpu_part(); };
   for (auto* what : x.matching) {
     if (only_unwanted && what->ready_shapes > 0)
       continue;
     auto& free = what->free[static_cast<size_t>(by)];
+    // A part goes to the fullest GPU on which it fits, so whole ones stay free.
+    if (packs && x.size.gpu_part() > 0)
+      for (auto* w : free)
+        if (part_of(w) >= x.size.gpu_part() && is_open(w)
+            && (!sharing || part_of(w) < part_of(sharing)))
+          sharing = w;
     if (packs)
       search(std::reverse_iterator{free.upper_bound(x.size[by])}, free.rend());
     else // A worker that prefetches takes plain tasks without an idle slot.
       search(free.begin(),
              x.size.is_plain() ? free.end() : free.upper_bound(x.size[by]));
   }
-  return best;
+  return sharing ? sharing : best;
 }
 
 void dispatcher::reserve(worker_state& x, const resources& size) {

@@ -7,6 +7,7 @@
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <algorithm>
 
@@ -50,6 +51,17 @@ void explain_dependencies(const proto::Task& x, std::vector<std::string>& out) {
                   + " more tasks");
 }
 
+void explain_approval(const proto::Task& x, int64_t now_ms,
+                      std::vector<std::string>& out) {
+  auto& approvers = x.approval().approvers();
+  out.push_back("it waits for approval"
+                + (approvers.empty() ? "" : " by " + join(approvers, " or "))
+                + ": 'coppice approve " + x.id() + "' starts it");
+  if (x.approval().deadline_ms() != 0)
+    out.push_back("it times out in "
+                  + span(now_ms, x.approval().deadline_ms()));
+}
+
 void explain_waiting(const proto::Task& x, int64_t now_ms,
                      std::vector<std::string>& out) {
   if (x.reason() == proto::AFTER_OTHERS) {
@@ -62,8 +74,7 @@ void explain_waiting(const proto::Task& x, int64_t now_ms,
   if (x.reason() == proto::DEPENDENCIES && !x.paused())
     return;
   if (x.reason() == proto::NEEDS_APPROVAL)
-    out.push_back("it waits for approval: 'coppice resume " + x.id()
-                  + "' starts it");
+    explain_approval(x, now_ms, out);
   else if (x.paused())
     out.push_back("it is paused; 'coppice resume " + x.id() + "' continues it");
   else if (x.due_ms() != 0 && x.attempt() == 0)
@@ -113,12 +124,15 @@ void explain_pieces(const proto::Task& x, std::vector<std::string>& out) {
     out.push_back(std::to_string(pieces.undecided())
                   + " have not had their turn: they wait for the queue to "
                     "shorten, or for their pieces in the jobs of 'each'");
+  for (auto& job : x.unapproved())
+    out.push_back(job + " waits for approval: 'coppice approve " + x.id() + '/'
+                  + job + "' starts it");
   if (x.cancel_requested())
     out.push_back("it is being cancelled: nodes were asked to stop its "
                   + parts);
   else if (x.paused())
     out.push_back("it is paused: 'coppice resume " + x.id() + "' continues it");
-  else if (pieces.running() == 0)
+  else if (pieces.running() == 0 && x.unapproved().empty())
     out.push_back("none of them runs at the moment: 'coppice tasks --of "
                   + x.id() + " --state waiting' lists the next " + parts
                   + ", and 'coppice explain' shows why one of them waits");
@@ -180,9 +194,11 @@ std::vector<std::string> explain_state(const proto::Task& x, int64_t now_ms,
         break;
       }
       if (!x.cause().empty()) {
-        out.push_back(std::string{"it "}
-                      + (x.state() == proto::CANCELLED ? "was " : "")
-                      + state_name(x.state()) + ": " + x.cause());
+        out.push_back(x.reason() == proto::REJECTED
+                        ? x.cause()
+                        : std::string{"it "}
+                            + (x.state() == proto::CANCELLED ? "was " : "")
+                            + state_name(x.state()) + ": " + x.cause());
         if (!x.cause_path().empty())
           out.push_back("its output: coppice logs " + x.cause_path());
         break;

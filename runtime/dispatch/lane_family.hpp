@@ -3,7 +3,7 @@
 
 #pragma once
 
-#include "runtime/dispatch/queue_reader.hpp"
+#include "runtime/dispatch/line_place.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +18,7 @@ namespace coppice::dispatching {
 struct lane;
 
 /// Where a lane is in its family: before its first task, and then by its shape.
-using family_place = std::pair<std::optional<queue_position>, uint32_t>;
+using family_place = std::pair<line_cursor, uint32_t>;
 
 /// The ready lanes of one product whose shapes differ only in memory. There may
 /// be hundreds, so only the first few are in the waiting line. The dispatcher

@@ -21,7 +21,8 @@ void write_savings(const std::vector<saving>& xs, reservation_list& out,
     to.set_number(x.number);
     to.set_slots(x.size.slots);
     to.set_ram_mib(x.size.ram_mib);
-    to.set_gpus(x.size.gpus);
+    to.set_gpus(x.size.whole_gpus());
+    to.set_milli_gpus(x.size.gpu_part());
     to.set_product(x.product);
     to.set_priority(x.priority);
     to.set_admits_fillers(x.admits_fillers);
@@ -44,7 +45,7 @@ std::vector<saving> read_reservations(const reservation_list& xs,
   std::vector<saving> out;
   for (auto& x : xs)
     out.push_back({x.number(),
-                   {x.slots(), x.ram_mib(), x.gpus()},
+                   {x.slots(), x.ram_mib(), x.gpus(), x.milli_gpus()},
                    x.product(),
                    x.priority(),
                    x.admits_fillers(),
@@ -61,8 +62,9 @@ void write_offer(const slot_offer& slots, const saving_news& news,
   out.set_slots(slots.total.slots);
   out.set_idle_ram_mib(slots.idle.ram_mib);
   out.set_ram_mib(slots.total.ram_mib);
-  out.set_idle_gpus(slots.idle.gpus);
-  out.set_gpus(slots.total.gpus);
+  out.set_idle_gpus(slots.idle.whole_gpus());
+  out.set_idle_milli_gpus(slots.idle.gpu_part());
+  out.set_gpus(slots.total.whole_gpus());
   write_savings(news.line, *out.mutable_savings(), now);
   out.set_starts(news.starts);
   out.set_is_shared(news.is_shared);
@@ -72,7 +74,7 @@ slot_offer read_offer(const proto::Pull& x) {
   slot_offer out{x.free()};
   // The oldest workers say only how many slots are free.
   if (x.slots() > 0) {
-    out.idle = {x.idle(), x.idle_ram_mib(), x.idle_gpus()};
+    out.idle = {x.idle(), x.idle_ram_mib(), x.idle_gpus(), x.idle_milli_gpus()};
     out.total = {x.slots(), x.ram_mib(), x.gpus()};
   }
   return out;

@@ -143,8 +143,8 @@ reservation_site rate_site(const timeline& x, std::vector<saving> line,
       shortfall += wanted.size.less(idle)[what] * 1'000 / wanted.size[what];
   line.push_back(wanted);
   return {plan_reservations(x, line).back().fits_at,
-          wanted.size.gpus == 0 && x.capacity.gpus > 0, shortfall, line.size(),
-          index};
+          wanted.size.milli_gpus == 0 && x.capacity.milli_gpus > 0, shortfall,
+          line.size(), index};
 }
 
 std::vector<reservation_site> choose_sites(std::vector<reservation_site> xs,

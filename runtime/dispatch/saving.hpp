@@ -65,10 +65,10 @@ inline auto place_in_line(const std::vector<saving>& line, const saving& x) {
 /// that waits a week for a GPU must not keep a slot empty for that week.
 inline resources free_beside_reservation(const resources& idle,
                                          const resources& size) {
-  auto has_gpus = idle.gpus >= size.gpus;
+  auto has_gpus = idle.milli_gpus >= size.milli_gpus;
   auto has_ram = has_gpus && idle.ram_mib >= size.ram_mib;
-  return idle.less(
-    {has_ram ? size.slots : 0, has_gpus ? size.ram_mib : 0, size.gpus});
+  return idle.less({has_ram ? size.slots : 0, has_gpus ? size.ram_mib : 0, 0,
+                    size.milli_gpus});
 }
 
 /// What a worker reports to each leader about the reservations on it.

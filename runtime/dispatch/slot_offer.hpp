@@ -38,7 +38,8 @@ struct slot_offer {
 
   /// The worker's total resources.
   resources total;
-  /// The resources that are not booked.
+  /// The resources that are not booked. Of the GPUs that tasks share, only the
+  /// largest free part counts, because no task can use parts of several.
   resources idle;
   /// This shard's share of the free slots. It limits how many tasks the shard
   /// starts; a task that takes several slots takes them from all free ones.

@@ -10,7 +10,44 @@
 
 namespace coppice {
 
+namespace {
+
+/// Returns the thousandths that *x* takes of each of its GPUs.
+uint32_t part_of_each_gpu(const booking& x) {
+  return x.size.gpu_part() > 0 ? x.size.gpu_part() : whole_gpu;
+}
+
+} // namespace
+
 struct slot_pool::machine {
+  uint32_t free_part_of(const std::string& device) {
+    return whole_gpu - std::min(taken_devices[device], whole_gpu);
+  }
+
+  void take_devices(const booking& x) {
+    for (auto& name : x.devices)
+      taken_devices[name] += part_of_each_gpu(x);
+  }
+
+  void release_devices(const booking& x) {
+    for (auto& name : x.devices)
+      taken_devices[name] -= part_of_each_gpu(x);
+  }
+
+  /// Returns the GPUs for *size*; for a part, the fullest one on which it fits.
+  std::vector<std::string> choose_devices(const resources& size) {
+    std::vector<std::string> out;
+    for (auto& x : devices)
+      if (size.gpu_part() == 0
+            ? out.size() < size.whole_gpus() && free_part_of(x) == whole_gpu
+            : out.empty() && free_part_of(x) >= size.gpu_part())
+        out.push_back(x);
+      else if (size.gpu_part() > 0 && free_part_of(x) >= size.gpu_part()
+               && free_part_of(x) < free_part_of(out[0]))
+        out[0] = x;
+    return out;
+  }
+
   struct entry {
     const slot_pool* pool;
     uint32_t shard;
@@ -21,9 +58,9 @@ struct slot_pool::machine {
   uint64_t ram_mib = 0;
   uint64_t taken_mib = 0;
   std::vector<std::string> devices;
-  /// Names of the booked GPUs. An adopted attempt may have one that is no
-  /// longer in *devices*.
-  std::multiset<std::string> taken_devices;
+  /// The booked thousandths of each GPU. An adopted attempt may have one that
+  /// is no longer in *devices*.
+  std::map<std::string, uint32_t> taken_devices;
   /// Memory and GPUs set aside for services. Those GPUs are also in
   /// *taken_devices*.
   uint64_t aside_mib = 0;
@@ -73,11 +110,8 @@ std::optional<booking> slot_pool::take(const resources& size,
   std::lock_guard guard{machine_->mutex};
   if (!idle().covers(size))
     return std::nullopt;
-  booking out{size};
+  booking out{size, machine_->choose_devices(size)};
   out.product = product;
-  for (auto& x : machine_->devices)
-    if (out.devices.size() < size.gpus && !machine_->taken_devices.contains(x))
-      out.devices.push_back(x);
   book(out);
   ++machine_->starts;
   ++starts_;
@@ -93,7 +127,7 @@ void slot_pool::book(const booking& x) {
   taken_ += x.size.slots;
   held_[x.product] += x.size;
   machine_->taken_mib += x.size.ram_mib;
-  machine_->taken_devices.insert(x.devices.begin(), x.devices.end());
+  machine_->take_devices(x);
 }
 
 void slot_pool::give_back(const booking& x) {
@@ -104,8 +138,7 @@ void slot_pool::give_back(const booking& x) {
   if (held.slots == 0)
     held_.erase(x.product);
   machine_->taken_mib -= x.size.ram_mib;
-  for (auto& name : x.devices)
-    machine_->taken_devices.extract(name);
+  machine_->release_devices(x);
   running_version_ += running_.erase(x.listing);
 }
 
@@ -124,9 +157,9 @@ std::optional<booking> slot_pool::set_aside(const resources& size) {
   booking out{size};
   for (auto is_taken : {false, true})
     for (auto& x : machine_->devices)
-      if (out.devices.size() < size.gpus
+      if (out.devices.size() < size.whole_gpus()
           && !machine_->set_aside_devices.contains(x)
-          && machine_->taken_devices.contains(x) == is_taken)
+          && (machine_->free_part_of(x) < whole_gpu) == is_taken)
         out.devices.push_back(x);
   add_aside(out);
   return out;
@@ -141,17 +174,16 @@ void slot_pool::add_aside(const booking& x) {
   aside_ += x.size.slots;
   machine_->aside_mib += x.size.ram_mib;
   machine_->set_aside_devices.insert(x.devices.begin(), x.devices.end());
-  machine_->taken_devices.insert(x.devices.begin(), x.devices.end());
+  machine_->take_devices(x);
 }
 
 void slot_pool::put_back(const booking& x) {
   std::lock_guard guard{machine_->mutex};
   aside_ -= x.size.slots;
   machine_->aside_mib -= x.size.ram_mib;
-  for (auto& name : x.devices) {
+  for (auto& name : x.devices)
     machine_->set_aside_devices.erase(name);
-    machine_->taken_devices.extract(name);
-  }
+  machine_->release_devices(x);
 }
 
 void slot_pool::count_adoptable(int64_t n) {
@@ -214,7 +246,7 @@ saving_news slot_pool::news_for(uint32_t shard) const {
       what.number = 0;
     // The other pool belongs to another cluster, with other products.
     if (pool != this)
-      what = {0, {0, what.size.ram_mib, what.size.gpus}};
+      what = {0, {0, what.size.ram_mib, 0, what.size.milli_gpus}};
     if (what.size != resources{})
       out.line.push_back(what);
   }
@@ -242,11 +274,23 @@ bool slot_pool::has_gpus() const {
   return !machine_->devices.empty();
 }
 
+resources slot_pool::booked() const {
+  std::lock_guard guard{machine_->mutex};
+  auto out = capacity().less(idle());
+  out.milli_gpus = 0;
+  for (auto& x : machine_->devices)
+    out.milli_gpus += whole_gpu - machine_->free_part_of(x);
+  return out;
+}
+
 resources slot_pool::idle() const {
-  auto gpus = std::ranges::count_if(machine_->devices, [this](auto& x) {
-    return !machine_->taken_devices.contains(x);
-  });
-  return resources{total_, machine_->ram_mib, static_cast<uint32_t>(gpus)}.less(
+  uint32_t whole = 0;
+  uint32_t part = 0;
+  for (auto& x : machine_->devices) {
+    whole += machine_->free_part_of(x) / whole_gpu;
+    part = std::max(part, machine_->free_part_of(x) % whole_gpu);
+  }
+  return resources{total_, machine_->ram_mib, whole, part}.less(
     {taken_ + aside_, machine_->taken_mib + machine_->aside_mib});
 }
 
@@ -255,7 +299,7 @@ bool slot_pool::is_vacated(const booking& x) const {
   return for_tasks().covers({x.size.slots > 0 ? taken_ : 0,
                              x.size.ram_mib > 0 ? machine_->taken_mib : 0})
          && std::ranges::all_of(x.devices, [this](auto& name) {
-              return machine_->taken_devices.count(name) == 1;
+              return machine_->taken_devices[name] == whole_gpu;
             });
 }
 

@@ -134,6 +134,9 @@ public:
   /// Returns the pool's total resources, including those that are set aside.
   resources capacity() const;
 
+  /// Returns what tasks and services have booked.
+  resources booked() const;
+
   bool is_closed() const {
     return is_closed_;
   }

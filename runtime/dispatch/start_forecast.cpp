@@ -64,9 +64,9 @@ std::vector<std::string> describe_start(const start_forecast& x,
   return out;
 }
 
-start_forecast dispatcher::forecast(queue_reader& queue, uint32_t product,
-                                    uint32_t task_class,
-                                    const queue_position& at) {
+start_forecast dispatcher::quota_forecast(queue_reader& queue, uint32_t product,
+                                          uint32_t task_class,
+                                          const queue_position& at) {
   start_forecast out;
   auto i = classes_.find(task_class);
   if (i == classes_.end())
@@ -77,6 +77,17 @@ start_forecast dispatcher::forecast(queue_reader& queue, uint32_t product,
   if (why && why->place)
     out.pool = {why->place->pool->name, why->place->limit};
   out.yields_quota = why && why->is_reserved;
+  return out;
+}
+
+start_forecast dispatcher::forecast(queue_reader& queue, uint32_t product,
+                                    uint32_t task_class,
+                                    const queue_position& at) {
+  auto out = quota_forecast(queue, product, task_class, at);
+  if (!known_class(task_class))
+    return out;
+  queued_task task{
+    &line_.queue_of(product, task_class, classes_.at(task_class)), at};
   if (in_flight(task.id()) || task.queue->shape->is_private_queue)
     return out;
   out.passing_limit = longest_passing_limit(queue, task);
@@ -100,7 +111,7 @@ bool dispatcher::is_first_in_line(queue_reader& queue,
                                   const queued_task& task) {
   auto& x = *task.queue;
   auto is_ahead = [&](const std::optional<queued_task>& first) {
-    return first && first->at < task.at;
+    return first && first->place() < task.place();
   };
   if (x.state == task_queue::phase::empty
       || x.state == task_queue::phase::barred || is_ahead(head_of(queue, x))
@@ -110,7 +121,8 @@ bool dispatcher::is_first_in_line(queue_reader& queue,
            return is_ahead(first_of(queue, y.pool->queues));
          }))
     return false;
-  const dispatching::turn own{line_.rank_of(*x.in), x.after, x.shape->number};
+  const dispatching::turn own{line_.rank_of(*x.in), x.place_of(x.after),
+                              x.shape->number};
   return std::ranges::none_of(line_.turns(), [&](auto& y) {
     auto is_shared = [&](auto* z) { return x.shape->matching.contains(z); };
     auto& first = *y.second->lanes.begin()->second;

@@ -70,6 +70,8 @@ task_queue& waiting_line::queue_of(uint32_t product, uint32_t task_class,
     return out;
   owner.number = out.product = product;
   out.task_class = task_class;
+  out.owner_turn
+    = x.shape->is_foreign ? &owner.foreign_turn : &owner.turns[x.owner];
   out.in = &owner.lanes[x.shape->number];
   out.in->shape = out.shape = x.shape;
   out.in->product = &owner;
@@ -95,13 +97,14 @@ void waiting_line::add(task_queue& x, const cursor& after) {
     x.after = after;
   if (x.ahead && (!x.ahead->last || after < x.ahead->last))
     x.ahead.reset();
-  if (x.state != task_queue::phase::ready || x.after < x.sorted_at)
+  if (x.state != task_queue::phase::ready || x.place_of(x.after) < x.sorted_at)
     move(x, task_queue::phase::ready);
   if (x.in->is_suspended || x.shape->state == task_shape::phase::asleep)
     resume(*x.in);
 }
 
 void waiting_line::drop(task_queue& x) {
+  x.kept_turn.reset();
   x.ahead.reset();
   move(x, task_queue::phase::empty);
 }
@@ -124,7 +127,7 @@ void waiting_line::wake(parked_queues& xs) {
 bool waiting_line::sort(task_queue& x) {
   auto is_alone = x.pools.empty() && x.in->queues.size() == 1
                   && x.in->product->ready_lanes.size() == 1;
-  if (is_alone || x.sorted_at == x.after)
+  if (is_alone || x.sorted_at == x.place_of(x.after))
     return false;
   move(x, x.state);
   return true;
@@ -171,7 +174,7 @@ void waiting_line::move(task_queue& x, task_queue::phase to) {
   if (x.shape->is_foreign)
     count_in(foreign_queues_);
   x.state = to;
-  x.sorted_at = x.after;
+  x.sorted_at = x.place_of(x.after);
   for_each_order(x, [&](auto& order) { order.insert(&x); });
   auto is_changed = was_ready == x.in->queues.empty();
   if (is_changed)

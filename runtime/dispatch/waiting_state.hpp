@@ -9,6 +9,7 @@
 #pragma once
 
 #include "runtime/dispatch/lane_family.hpp"
+#include "runtime/dispatch/line_place.hpp"
 #include "runtime/dispatch/pool_limit.hpp"
 #include "runtime/dispatch/queue_reader.hpp"
 #include "runtime/share/share_book.hpp"
@@ -50,6 +51,8 @@ using parked_queues = std::set<task_queue*>;
 struct queued_task {
   task_id id() const;
 
+  line_cursor place() const;
+
   task_queue* queue = nullptr;
   queue_position at;
   /// Read only when they are needed.
@@ -61,8 +64,8 @@ struct turn {
   /// Rank of the shape's first lane. It may be too low, since ranks are raised
   /// lazily.
   share_book::rank rank;
-  /// A lower bound on the position of that lane's first task.
-  cursor after{};
+  /// A lower bound on the place of that lane's first task.
+  line_cursor after{};
   uint32_t shape = 0;
 
   auto operator<=>(const turn&) const = default;
@@ -93,7 +96,7 @@ struct task_shape {
 
   /// Returns whether its tasks go to the fullest worker on which they fit.
   bool is_packed() const {
-    return size.slots > 1 || size.gpus > 0;
+    return size.slots > 1 || size.milli_gpus > 0;
   }
 
   uint32_t number = 0;
@@ -135,6 +138,7 @@ struct task_shape {
 struct class_state {
   task_shape* shape = nullptr;
   std::vector<pool_limit> pools;
+  uint32_t owner = 0;
   /// Number of claims that are not settled.
   uint32_t claims = 0;
 };
@@ -182,8 +186,25 @@ struct task_queue {
     uint32_t limit;
   };
 
+  /// Returns where a position in this queue is among the tasks of its product.
+  line_cursor place_of(const cursor& x) const {
+    if (!x)
+      return std::nullopt;
+    return line_place{-x->priority, kept_turn.value_or(*owner_turn), *x};
+  }
+
+  /// Keeps its first task ahead of the tasks that are behind it, until it
+  /// starts. Otherwise its owner's smaller tasks could use up each of its
+  /// turns.
+  void keep_turn() {
+    kept_turn = kept_turn.value_or(*owner_turn);
+  }
+
   uint32_t product = 0;
   uint32_t task_class = 0;
+  /// An element of `product_state::turns`.
+  uint64_t* owner_turn = nullptr;
+  std::optional<uint64_t> kept_turn;
   task_shape* shape = nullptr;
   lane* in = nullptr;
   std::vector<place> pools;
@@ -191,8 +212,8 @@ struct task_queue {
   parked_queues* parked_in = nullptr;
   /// All tasks up to here are in flight or no longer waiting.
   cursor after;
-  /// Follows *after* lazily.
-  cursor sorted_at;
+  /// Follows the place of *after* lazily.
+  line_cursor sorted_at;
   /// For a queue of another shard: its first task.
   queue_position foreign_first;
   /// Shared with a search, during which the queue may be dropped.
@@ -251,7 +272,17 @@ struct product_state {
   /// The queues that leave a place in a pool to an earlier task.
   parked_queues yielding;
   quota_wait cap_wait;
+  /// For each owner, when a task of theirs last started; the smallest is next.
+  /// This counts only changes of the owner, so one owner's order never changes.
+  std::map<uint32_t, uint64_t> turns;
+  uint64_t last_turn = 0;
+  /// The turn of the tasks in other shards, which are always last.
+  uint64_t foreign_turn = UINT64_MAX;
 };
+
+inline line_cursor queued_task::place() const {
+  return queue->place_of(at);
+}
 
 inline task_id queued_task::id() const {
   return {queue->product, at.binding, at.sequence};

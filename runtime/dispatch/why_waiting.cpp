@@ -56,7 +56,8 @@ std::string describe_no_capacity(const why_waiting& x) {
     out += "the free resources are reserved for a task that has waited longer";
   else if (!x.lacking)
     out += "no worker has all of that free at once";
-  else if (x.most == 0 && x.lacking == resource::gpus)
+  else if (x.lacking == resource::gpus
+           && x.most < (x.size.whole_gpus() > 0 ? whole_gpu : 1))
     out += "no GPU is free";
   else
     out += "the most that is free is " + describe_amount(*x.lacking, x.most)

@@ -224,16 +224,17 @@ std::string doubt_about(const operand& x, const operand& other) {
       return "compares with all of " + in_quotes(x.text)
              + "; put that in quotes, or write a whole comparison on each side "
                "of && or ||";
-  constexpr std::array<std::string_view, 5> states{
-    "succeeded", "failed", "skipped", "cancelled", "timed out"};
+  constexpr std::array<std::string_view, 6> states{
+    "succeeded", "failed", "skipped", "cancelled", "timed out", "rejected"};
   auto parts = cut_at_placeholders(other.text);
   auto is_state = parts.size() == 1 && parts[0].is_name
                   && parts[0].text.ends_with(".state")
                   && !parts[0].text.starts_with("event.");
   if (is_state && !has_placeholder(x)
       && std::ranges::count(states, x.text) == 0)
-    return "names no state of a job; use succeeded, failed, skipped, cancelled "
-           "or 'timed out'";
+    return "names no state of a job; use succeeded, failed, skipped, "
+           "cancelled, "
+           "rejected or 'timed out'";
   return {};
 }
 

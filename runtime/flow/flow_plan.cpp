@@ -8,6 +8,7 @@
 #include "runtime/flow/job_chains.hpp"
 #include "runtime/flow/job_inputs.hpp"
 #include "runtime/flow/job_maker.hpp"
+#include "runtime/spec/payload_check.hpp"
 #include "runtime/text/name_rule.hpp"
 #include "runtime/text/spelling.hpp"
 
@@ -212,6 +213,18 @@ result<> check_job(const proto::FlowJob& x) {
   if (is_early && x.after().empty())
     return bad_key(key_of(x, "run_if"), "the job waits for no other job; name "
                                         "those that it waits for in 'after'");
+  if (!x.approve() && (x.has_approve_within() || !x.approvers().empty()))
+    return bad_key(
+      key_of(x, x.approvers().empty() ? "approve_within" : "approvers"),
+      "only works with 'approve = true'");
+  if (auto okay = check_duration("approve_within", x.approve_within()); !okay)
+    return bad_key(key_of(x), okay.error().message);
+  if (x.approvers_size() > 100
+      || !std::ranges::all_of(x.approvers(),
+                              [](auto& y) { return is_name(y, 64); }))
+    return bad_key(
+      key_of(x, "approvers"),
+      "write a list of at most 100 names, such as [\"ann\", \"bob\"]");
   if (auto okay = check_not_before(x.not_before()); !okay)
     return bad_key(key_of(x, "not_before"), okay.error().message);
   for (auto& text : x.when())

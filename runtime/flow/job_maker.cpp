@@ -103,9 +103,9 @@ public:
       return event_placeholder(of_.run_.event(), name, rule_);
     auto end = read_(job->second, what == ".result");
     if (what == ".state")
-      return std::string{state_name(end.state)};
+      return std::string{end.is_rejected ? "rejected" : state_name(end.state)};
     auto braces = in_quotes("{{" + std::string{name} + "}}");
-    if (end.state != proto::SUCCEEDED)
+    if (end.state != proto::SUCCEEDED && !end.is_rejected)
       return error{ec::not_found, braces + " has no value: that job "
                                     + std::string{state_verb(end.state)} + " "
                                     + state_name(end.state)};

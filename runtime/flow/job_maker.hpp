@@ -33,6 +33,9 @@ struct job_end {
   /// Reads the split in the job's stored spec, for the jobs that follow it with
   /// `each`. Null if the job has no pieces. The job need not have ended.
   std::function<proto::Split()> read_split{};
+
+  /// Somebody has refused to approve it; *result* is then their reason.
+  bool is_rejected = false;
 };
 
 /// Returns the outcome of a job by its index in the flow.

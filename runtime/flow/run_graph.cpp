@@ -166,7 +166,10 @@ run_graph::standing run_graph::face_value(const node& x) {
              : x.record.reason == proto::NOT_NEEDED ? standing::unneeded
                                                     : standing::bad;
     default:
-      return x.what.may_fail ? standing::good : standing::bad;
+      return x.what.may_fail && x.record.reason != proto::REJECTED
+                 && x.record.reason != proto::NOT_APPROVED
+               ? standing::good
+               : standing::bad;
   }
 }
 

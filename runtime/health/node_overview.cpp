@@ -40,6 +40,8 @@ void add_to_fleet(proto::Fleet& out, const proto::Node& x) {
   sum.set_used_ram_bytes(sum.used_ram_bytes() + own.used_ram_bytes());
   sum.set_gpus(sum.gpus() + own.gpus());
   sum.set_promised_gpus(sum.promised_gpus() + own.promised_gpus());
+  sum.set_promised_milli_gpus(sum.promised_milli_gpus()
+                              + own.promised_milli_gpus());
   sum.set_promised_slots(sum.promised_slots() + own.promised_slots());
 }
 

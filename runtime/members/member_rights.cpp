@@ -178,7 +178,7 @@ private:
     refuse_if(x.pooled_before() != 0, "list pools");
     refuse_if(x.limited_beside() != 0, "list the runs under limits");
     if (x.flow().empty() && x.trigger().empty() && !x.has_keys()
-        && (x.text().empty() || !x.of().empty()))
+        && x.parameters().empty() && (x.text().empty() || !x.of().empty()))
       return;
     if (x.product().empty() && member_.products_size() == 1)
       x.set_product(member_.products(0));
@@ -332,7 +332,11 @@ result<named_objects> admit_member(const proto::PersonRow& member,
     case member_rule::reads_tasks:
       return named_objects{named_objects::to_read, ids_of(x)};
     case member_rule::stops_tasks:
-      return named_objects{named_objects::to_stop, ids_of(x)};
+      return named_objects{x.hold().decision() != proto::TaskAction::UNKNOWN
+                               || x.hold().resume()
+                             ? named_objects::to_decide
+                             : named_objects::to_stop,
+                           ids_of(x)};
     case member_rule::changes_tasks:
       return named_objects{named_objects::to_change, ids_of(x)};
     case member_rule::by_content:
@@ -355,6 +359,18 @@ named_objects code_targets_of(const proto::Request& x) {
 result<> check_task_access(const proto::PersonRow& caller,
                            named_objects::need need, const proto::Task& x,
                            const proto::PersonRow& owner) {
+  if (need == named_objects::to_decide) {
+    // After a decision, the request may be a repetition.
+    auto has_decided = [&](auto& y) {
+      return y.by() == caller.name()
+             && (y.kind() == proto::TaskAction::APPROVED
+                 || y.kind() == proto::TaskAction::REJECTED);
+    };
+    if (std::ranges::contains(x.approval().approvers(), caller.name())
+        || (!x.paused() && std::ranges::any_of(x.actions(), has_decided)))
+      return ok();
+    need = named_objects::to_stop;
+  }
   auto is_start_by_caller = [&](auto& y) {
     return y.kind() == proto::TaskAction::STARTED && y.by() == caller.name();
   };

@@ -22,6 +22,8 @@ struct named_objects {
     to_read,
     /// The tasks must be the member's own, or runs that the member has started.
     to_stop,
+    /// As `to_stop`, or the tasks name the member as an approver.
+    to_decide,
     /// As `to_stop`, and the member must still have the tasks' product and
     /// account.
     to_change,

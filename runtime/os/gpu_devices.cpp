@@ -3,10 +3,13 @@
 
 #include "runtime/os/gpu_devices.hpp"
 
+#include "runtime/os/other_programs.hpp"
 #include "runtime/os/shared_room.hpp"
 #include "runtime/os/unique_fd.hpp"
+#include "runtime/text/strings.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -17,6 +20,7 @@ namespace coppice {
 namespace {
 
 constexpr auto cuda_variable = "CUDA_VISIBLE_DEVICES";
+constexpr auto order_variable = "CUDA_DEVICE_ORDER";
 constexpr auto rocr_variable = "ROCR_VISIBLE_DEVICES";
 /// Holds indexes into the list in `ROCR_VISIBLE_DEVICES`.
 constexpr auto hip_variable = "HIP_VISIBLE_DEVICES";
@@ -81,10 +85,66 @@ std::vector<std::string> read_device_list(const char* text) {
   return out;
 }
 
+/// Returns the indexes of the GPUs in *list*. If any is split into MIG slices,
+/// returns the UUIDs of those and of the other GPUs, as slices have no index.
+std::vector<std::string> read_nvidia_list(std::string_view list) {
+  constexpr std::string_view mark = "(UUID: ";
+  std::vector<std::string> out;
+  auto has_slices = false;
+  for (auto line : split(list, '\n')) {
+    auto at = line.rfind(mark);
+    if (at == line.npos)
+      continue;
+    auto uuid = line.substr(at + mark.size());
+    auto is_slice = uuid.starts_with("MIG-");
+    if (is_slice && !out.empty() && out.back().starts_with("GPU-"))
+      out.pop_back();
+    has_slices |= is_slice;
+    out.emplace_back(uuid.substr(0, uuid.find(')')));
+  }
+  for (size_t i = 0; !has_slices && i < out.size(); ++i)
+    out[i] = std::to_string(i);
+  return out;
+}
+
+/// CUDA puts the fastest GPU first by default, and nvidia-smi goes by the bus.
+/// A list that the node itself was given keeps its meaning.
+const char* device_order() {
+  auto* own = std::getenv(order_variable);
+  return own                          ? own
+         : std::getenv(cuda_variable) ? "FASTEST_FIRST"
+                                      : "PCI_BUS_ID";
+}
+
 } // namespace
 
-gpu_devices find_gpus(const std::filesystem::path& root) {
-  auto nvidia = count_entries(root / "dev", is_nvidia_gpu);
+std::string list_nvidia_gpus() {
+  return output_of_program({"nvidia-smi", "-L"}, std::chrono::minutes{1})
+    .value_or("");
+}
+
+void grant_gpu_access(proto::StartCommand& to,
+                      const std::filesystem::path& root) {
+  auto grant = [&](const std::filesystem::path& x) {
+    struct stat info {};
+    auto name = x.filename().string();
+    if ((name.starts_with("nvidia") || name.starts_with("renderD")
+         || name == "kfd")
+        && ::stat(x.c_str(), &info) == 0 && (info.st_mode & S_IWOTH) == 0
+        && info.st_gid != 0
+        && !std::ranges::contains(to.user().groups(), info.st_gid))
+      to.mutable_user()->add_groups(info.st_gid);
+    return true;
+  };
+  if (to.has_user())
+    for (auto* folder : {"dev", "dev/dri", "dev/nvidia-caps"})
+      count_entries(root / folder, grant);
+}
+
+gpu_devices find_gpus(const std::filesystem::path& root,
+                      std::string_view nvidia_list) {
+  auto listed = read_nvidia_list(nvidia_list);
+  auto nvidia = listed.size() + count_entries(root / "dev", is_nvidia_gpu);
   auto amd = count_entries(root / amd_nodes_folder, is_amd_gpu);
   gpu_devices out;
   // Devices take precedence, because Slurm sets the variables of all vendors.
@@ -95,6 +155,8 @@ gpu_devices find_gpus(const std::filesystem::path& root) {
     if (auto* list = std::getenv(variable);
         list && (out.is_amd || std::string_view{variable} == cuda_variable))
       return {read_device_list(list), variable, out.is_amd};
+  if (!listed.empty() && !out.is_amd)
+    return {std::move(listed), "", false};
   // CUDA and ROCm number only the devices that they can open.
   auto usable
     = out.is_amd ? count_usable_amd_gpus(root) : count_usable_nvidia_gpus(root);
@@ -121,6 +183,8 @@ void set_visible_gpus(const std::vector<std::string>& devices, bool is_amd,
   set(cuda_variable, names, !is_amd);
   set(rocr_variable, names, is_amd);
   set(hip_variable, places, is_amd);
+  if (!is_amd && !devices.empty())
+    set(order_variable, device_order(), true);
 }
 
 } // namespace coppice

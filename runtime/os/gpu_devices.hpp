@@ -25,9 +25,20 @@ struct gpu_devices {
 /// no others. If it has both kinds or none, chooses AMD's if one of AMD's
 /// environment variables is set.
 /// @param root The folder that has `dev` and `sys`.
-gpu_devices find_gpus(const std::filesystem::path& root = "/");
+/// @param nvidia_list The output of `list_nvidia_gpus`. If it names no GPU, the
+///                    device files are counted.
+gpu_devices find_gpus(const std::filesystem::path& root = "/",
+                      std::string_view nvidia_list = {});
 
-/// Lets a command see only *devices*.
+/// Returns what `nvidia-smi -L` prints; empty if that fails. This may take
+/// seconds. It also creates the device files, which do not exist after a boot.
+std::string list_nvidia_gpus();
+
+/// Adds the groups that the user of a command needs to open the GPUs.
+void grant_gpu_access(proto::StartCommand& to,
+                      const std::filesystem::path& root = "/");
+
+/// Lets a command see only *devices*, numbered as the node numbers them.
 void set_visible_gpus(const std::vector<std::string>& devices, bool is_amd,
                       proto::StartCommand& to);
 

@@ -31,6 +31,7 @@ void add_id(proto::Request& to, const proto::Request& whole,
       to.mutable_get()->set_wants_age(whole.get().wants_age());
       to.mutable_get()->set_wait_ms(whole.get().wait_ms());
       to.set_stale(whole.stale());
+      to.set_wants_waits(whole.wants_waits());
       return to.mutable_get()->add_ids(id);
     case proto::Request::kCancel:
       to.mutable_cancel()->set_now(whole.cancel().now());
@@ -42,6 +43,8 @@ void add_id(proto::Request& to, const proto::Request& whole,
       return to.mutable_retry()->add_ids(id);
     case proto::Request::kHold:
       to.mutable_hold()->set_resume(whole.hold().resume());
+      to.mutable_hold()->set_decision(whole.hold().decision());
+      to.mutable_hold()->set_reason(whole.hold().reason());
       return to.mutable_hold()->add_ids(id);
     default: // One task.
       to = whole;
@@ -204,6 +207,8 @@ scatter(const proto::Request& x, const shard_finder& find, proto::Reply& out) {
     auto& part = parts[*shard];
     part.shard = *shard;
     part.request.set_by(x.by());
+    if (x.role() == proto::ADMIN) // For `check_approvers`.
+      part.request.set_role(proto::ADMIN);
     part.request.set_copy_key(x.copy_key());
     part.request.set_copy(x.copy());
     part.places.push_back(place);

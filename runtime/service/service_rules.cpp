@@ -133,6 +133,8 @@ bool is_plain_path(const std::string& x) {
 
 /// Refuses keys that the service would have to ignore.
 result<> check_combination(const proto::ServiceSpec& x) {
+  if (x.resources().milli_gpus() > 0)
+    return wrong("gpus", "a service needs whole GPUs");
   struct key {
     const char* name;
     bool is_set;

@@ -21,7 +21,7 @@ inline void add_holdings(holdings& to, const holdings& more) {
 
 /// Converts an amount of resources from its protobuf form.
 inline resources from_room(const proto::Room& x) {
-  return {x.slots(), x.ram_mib(), x.gpus()};
+  return {x.slots(), x.ram_mib(), x.gpus(), x.milli_gpus()};
 }
 
 /// Converts an amount of resources to its protobuf form.
@@ -29,7 +29,8 @@ inline proto::Room to_room(const resources& x) {
   proto::Room out;
   out.set_slots(x.slots);
   out.set_ram_mib(x.ram_mib);
-  out.set_gpus(x.gpus);
+  out.set_gpus(x.whole_gpus());
+  out.set_milli_gpus(x.gpu_part());
   return out;
 }
 

@@ -3,6 +3,7 @@
 
 #pragma once
 
+#include "runtime/stable_hash.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <string>
@@ -31,11 +32,20 @@ inline std::string author_for(const std::string& owner) {
                                 : "client " + owner;
 }
 
-/// Returns whether *filter* is empty or names *owner*. A trailing '?', which
-/// marks an unauthenticated name, is ignored.
+/// Removes the trailing '?' that marks an unauthenticated name.
+inline std::string_view bare_owner(std::string_view x) {
+  return x.substr(0, x.size() - x.ends_with('?'));
+}
+
+/// Returns whether *filter* is empty or names *owner*, authenticated or not.
 inline bool is_owner_wanted(std::string_view owner, std::string_view filter) {
-  auto bare = [](auto x) { return x.substr(0, x.size() - x.ends_with('?')); };
-  return filter.empty() || bare(owner) == bare(filter);
+  return filter.empty() || bare_owner(owner) == bare_owner(filter);
+}
+
+/// Returns the `ClassRow.owner_key` of *owner*; 0 for nobody.
+inline uint32_t owner_key(std::string_view owner) {
+  return owner.empty() ? 0
+                       : static_cast<uint32_t>(stable_hash(bare_owner(owner)));
 }
 
 } // namespace coppice

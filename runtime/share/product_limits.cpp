@@ -3,6 +3,7 @@
 
 #include "runtime/share/product_limits.hpp"
 
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/size_text.hpp"
 #include "runtime/text/strings.hpp"
@@ -22,7 +23,7 @@ std::optional<uint64_t> cap_of(const proto::ProductLimits& x, resource what) {
   if (what == resource::ram && x.has_max_ram_bytes())
     return x.max_ram_bytes() >> 20;
   if (what == resource::gpus && x.has_max_gpus())
-    return x.max_gpus();
+    return uint64_t{x.max_gpus()} * whole_gpu;
   return std::nullopt;
 }
 
@@ -47,6 +48,15 @@ result<> check_limits(const proto::ProductLimits& x) {
       && (x.history_ms() < min_history.count()
           || x.history_ms() > max_history.count()))
     return error{ec::invalid_argument, "a history lasts 1s to 3650d"};
+  for (auto [is_set, ms] :
+       {std::pair{x.has_default_timeout_ms(), x.default_timeout_ms()},
+        {x.has_max_timeout_ms(), x.max_timeout_ms()}})
+    if (is_set && (ms < min_history.count() || ms > max_history.count()))
+      return error{ec::invalid_argument, "a time limit is 1s to 3650d"};
+  if (x.has_default_ram_bytes()
+      && (x.default_ram_bytes() < min_task_ram_bytes
+          || x.default_ram_bytes() > max_task_ram_bytes))
+    return error{ec::invalid_argument, "the default memory is 8M to 1024T"};
   return ok();
 }
 
@@ -66,6 +76,12 @@ void apply_change(const proto::LimitsChange& change, proto::ProductLimits& to) {
     to.clear_max_waiting();
   if (reset.has_history_ms())
     to.clear_history_ms();
+  if (reset.has_default_timeout_ms())
+    to.clear_default_timeout_ms();
+  if (reset.has_max_timeout_ms())
+    to.clear_max_timeout_ms();
+  if (reset.has_default_ram_bytes())
+    to.clear_default_ram_bytes();
   to.MergeFrom(change.set());
 }
 
@@ -95,6 +111,20 @@ std::string describe(const proto::LimitsChange& x) {
         + " for successful tasks");
   else if (x.reset().has_history_ms())
     add("the usual history");
+  auto time
+    = [](int64_t ms) { return format_duration(std::chrono::milliseconds{ms}); };
+  if (x.set().has_default_timeout_ms())
+    add("a default time limit of " + time(x.set().default_timeout_ms()));
+  else if (x.reset().has_default_timeout_ms())
+    add("no default time limit");
+  if (x.set().has_max_timeout_ms())
+    add("time limits of at most " + time(x.set().max_timeout_ms()));
+  else if (x.reset().has_max_timeout_ms())
+    add("no maximum time limit");
+  if (x.set().has_default_ram_bytes())
+    add(render_bytes(x.set().default_ram_bytes()) + " of memory by default");
+  else if (x.reset().has_default_ram_bytes())
+    add("no default memory");
   return out;
 }
 

@@ -73,7 +73,7 @@ void share_book::count_waiting(uint32_t product, const resources& size,
   };
   if (size.ram_mib > 0)
     count_in(awaiting_ram_);
-  if (size.gpus > 0)
+  if (size.milli_gpus > 0)
     count_in(awaiting_gpus_);
 }
 
@@ -137,8 +137,8 @@ double share_book::level_with(uint32_t product, const resources& held,
 }
 
 resources share_book::contended_in(const resources& size) const {
-  return {size.slots, awaiting_ram_.size() > 1 ? size.ram_mib : 0,
-          awaiting_gpus_.size() > 1 ? size.gpus : 0};
+  return {size.slots, awaiting_ram_.size() > 1 ? size.ram_mib : 0, 0,
+          awaiting_gpus_.size() > 1 ? size.milli_gpus : 0};
 }
 
 share_book::rank share_book::rank_of(uint32_t product,

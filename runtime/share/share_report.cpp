@@ -20,8 +20,9 @@ std::string describe_share_and_allocation(const fair_share_info& x) {
   for (auto what : all_resources)
     if (what == resource::slots || x.held[what] > 0)
       out += (what == resource::slots ? "" : ", ")
-             + (what == resource::ram ? describe_amount(what, x.held[what])
-                                      : std::to_string(x.held[what]))
+             + (what == resource::ram    ? describe_amount(what, x.held[what])
+                : what == resource::gpus ? render_gpus(x.held[what])
+                                         : std::to_string(x.held[what]))
              + " of " + describe_amount(what, x.capacity[what]);
   return out;
 }

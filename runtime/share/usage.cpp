@@ -3,6 +3,8 @@
 
 #include "runtime/share/usage.hpp"
 
+#include "runtime/text/strings.hpp"
+
 #include <google/protobuf/util/time_util.h>
 
 #include <algorithm>
@@ -32,10 +34,12 @@ proto::UsageHours in_hours(const proto::UsageRow& x) {
   out.set_cpu_hours(hours(x.cpus()));
   out.set_ram_gib_hours(hours(x.ram_mib()) / 1'024);
   out.set_peak_ram_gib_hours(hours(x.peak_mib()) / 1'024);
-  out.set_gpu_hours(hours(x.gpus()));
+  out.set_gpu_hours(hours(x.gpus()) + hours(x.milli_gpus()) / whole_gpu);
   out.set_lost_slot_hours(hours(x.lost_slots()));
   return out;
 }
+
+} // namespace
 
 std::string usage_date(uint32_t day) {
   using google::protobuf::util::TimeUtil;
@@ -43,8 +47,6 @@ std::string usage_date(uint32_t day) {
     = TimeUtil::ToString(TimeUtil::MillisecondsToTimestamp(day * usage_day_ms));
   return text.substr(0, text.find('T'));
 }
-
-} // namespace
 
 uint32_t usage_day(int64_t date_ms) {
   return static_cast<uint32_t>(
@@ -64,7 +66,8 @@ void spread_usage(const attempt_usage& x, usage_rows& out) {
     row.set_cpus(cpu_left / left * ms + cpu_left % left * ms / left);
     row.set_ram_mib(x.size.ram_mib * ms);
     row.set_peak_mib((x.peak_bytes >> 20) * ms);
-    row.set_gpus(x.size.gpus * ms);
+    row.set_gpus(x.size.whole_gpus() * ms);
+    row.set_milli_gpus(x.size.gpu_part() * ms);
     row.set_lost_slots(x.size.slots * static_cast<uint64_t>(lost));
     add_usage_row(out[{usage_day(at), x.product, x.owner}], row);
     cpu_left -= row.cpus();
@@ -78,26 +81,34 @@ void add_usage_row(proto::UsageRow& to, const proto::UsageRow& more) {
   to.set_ram_mib(to.ram_mib() + more.ram_mib());
   to.set_peak_mib(to.peak_mib() + more.peak_mib());
   to.set_gpus(to.gpus() + more.gpus());
+  to.set_milli_gpus(to.milli_gpus() + more.milli_gpus());
   to.set_lost_slots(to.lost_slots() + more.lost_slots());
 }
 
-void usage_report::add(const std::string& name, uint32_t day,
+void usage_report::add(const std::vector<std::string>& keys, uint32_t day,
                        const proto::UsageRow& x) {
-  add_hours(items_[name], in_hours(x));
+  add_hours(items_[keys], in_hours(x));
   add_hours(days_[usage_date(day)], in_hours(x));
 }
 
 void usage_report::add(const proto::UsageReply& x) {
   for (auto& y : x.items())
-    add_hours(items_[y.name()], y);
+    add_hours(
+      items_[y.keys().empty() ? std::vector{y.name()}
+                              : std::vector(y.keys().begin(), y.keys().end())],
+      y);
   for (auto& y : x.days())
     add_hours(days_[y.name()], y);
 }
 
 proto::UsageReply usage_report::reply() const {
   proto::UsageReply out;
-  for (auto& [name, x] : items_)
-    (*out.add_items() = x).set_name(name);
+  for (auto& [keys, x] : items_) {
+    auto& item = *out.add_items() = x;
+    item.set_name(join(keys, " "));
+    if (keys.size() > 1)
+      item.mutable_keys()->Add(keys.begin(), keys.end());
+  }
   for (auto& [name, x] : days_)
     (*out.add_days() = x).set_name(name);
   return out;

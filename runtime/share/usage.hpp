@@ -10,6 +10,7 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
 
 // Sums of what attempts have booked and used.
 
@@ -42,6 +43,9 @@ struct attempt_usage {
 
 uint32_t usage_day(int64_t date_ms);
 
+/// Returns a day as YYYY-MM-DD.
+std::string usage_date(uint32_t day);
+
 /// Splits an attempt's usage among the days on which it ran. Replicas store the
 /// result, so this calculation must never change.
 void spread_usage(const attempt_usage& x, usage_rows& out);
@@ -51,14 +55,15 @@ void add_usage_row(proto::UsageRow& to, const proto::UsageRow& more);
 /// Sums up rows, or the replies of shards.
 class usage_report {
 public:
-  void add(const std::string& name, uint32_t day, const proto::UsageRow& x);
+  void add(const std::vector<std::string>& keys, uint32_t day,
+           const proto::UsageRow& x);
 
   void add(const proto::UsageReply& x);
 
   proto::UsageReply reply() const;
 
 private:
-  std::map<std::string, proto::UsageHours> items_;
+  std::map<std::vector<std::string>, proto::UsageHours> items_;
   std::map<std::string, proto::UsageHours> days_;
 };
 

@@ -26,7 +26,7 @@ bool needs_worker_node(const proto::TaskSpec& x) {
          || (x.has_exec() && uses_files(x)) || !exec.stop_signal().empty()
          || x.timeouts().has_stop() || x.timeouts().has_attempt()
          || !exec.continue_on().empty() || !exec.private_env().empty()
-         || exec.nodes() > 0
+         || exec.nodes() > 0 || exec.terminal()
          || (!x.split().stored_items().empty() && !item_fields_in(x).empty());
 }
 
@@ -47,6 +47,8 @@ std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
     out.emplace_back(selects_inputs_label);
   if (runs_mpi(x.exec())) // For 0.13.
     out.emplace_back(runs_mpi_label);
+  if (x.exec().terminal() || x.exec().resources().milli_gpus() > 0) // For 0.13.
+    out.emplace_back(version_14_label);
   if (x.exec().has_runs_in())
     std::ranges::move(labels_for(x.exec().runs_in()), std::back_inserter(out));
   std::ranges::move(labels_for(x.run_as(), x.product(), x.exec().secrets()),
@@ -77,6 +79,9 @@ std::optional<std::string> describe_missing_capability(std::string_view label) {
     return "too few workers can store the files of all ranks; upgrade them";
   if (label == runs_mpi_label) // For 0.13.
     return "no connected worker supports --mpi; upgrade the workers";
+  if (label == version_14_label) // For 0.13.
+    return "no connected worker supports terminals and parts of GPUs; upgrade "
+           "the workers";
   if (std::ranges::contains(builtin_labels, label))
     return "only scheduling clients ask for its kind, and its options need a "
            "worker node";

@@ -57,6 +57,9 @@ inline constexpr std::string_view runs_mpi_label = "@runs=mpi";
 /// Label of the workers that know `RankInfo.shares_files`.
 inline constexpr std::string_view merges_ranks_label = "@merges=ranks";
 
+/// Label of the workers that know `milli_gpus` and `terminal`.
+inline constexpr std::string_view version_14_label = "@knows=0.14";
+
 /// The labels that every worker node announces. Stored classes of tasks require
 /// them, so none may be removed or changed.
 inline constexpr std::string_view builtin_labels[] = {
@@ -65,6 +68,7 @@ inline constexpr std::string_view builtin_labels[] = {
   "@shares=inputs",     "@hides=variables", "@continues=commands",
   "@times=attempts",    "@runs=ranks",      "@fills=fields",
   selects_inputs_label, runs_mpi_label,     merges_ranks_label,
+  version_14_label,
 };
 
 /// Label of the workers that other machines cannot reach. A gang runs only on

@@ -100,6 +100,17 @@ result<> check_attempt_timeout(const proto::TaskSpec& spec) {
   return check_duration("timeouts.warn_before", x.warn_before());
 }
 
+result<> check_terminal(const proto::TaskSpec& spec) {
+  if (!spec.exec().terminal())
+    return ok();
+  if (spec.retry().retry_on() != proto::RETRY_NEVER)
+    return bad_field("retry.retry_on", "must be never for an interactive job");
+  if (spec.has_split() || !spec.exec().stdin().empty())
+    return bad_field(spec.has_split() ? "split" : "exec.stdin",
+                     "is not for an interactive job");
+  return ok();
+}
+
 result<> check_keep(const proto::TaskSpec& spec) {
   return spec.has_keep() ? check_duration("keep", spec.keep()) : ok();
 }
@@ -185,6 +196,8 @@ constexpr option_field fields[] = {
   {"",                COPPICE_FIELD(after_any),                      same_result},
   {"",                COPPICE_FIELD(after_failure),                  same_result},
   {"",                COPPICE_FIELD(paused),                         same_result},
+  {"",                COPPICE_FIELD(has_default_timeout),            same_result},
+  {"",                COPPICE_FIELD(has_default_ram),                same_result},
   {"keep",            COPPICE_FIELD(keep),                           same_result,  at_once,      all,      plain, {}, check_keep,
      any_time,
      "keep the task and its outputs this long after the task ends, if that is longer than history.keep, e.g. 90d"},
@@ -228,7 +241,9 @@ constexpr option_field fields[] = {
   {"ram_max",         COPPICE_FIELD(exec, resources, ram_max_bytes), same_result,  next_attempt, commands, plain, {"ram"}, {},
      {ram, "SIZE"}, "if an attempt exceeds --ram, give the next attempt twice as much memory, up to this size"},
   {"gpus",            COPPICE_FIELD(exec, resources, gpus),          same_result,  next_attempt, commands, plain, {}, {},
-     count_from(0), "number of GPUs reserved for the task; they are listed in CUDA_VISIBLE_DEVICES"},
+     {gpus, "N"},
+     "number of GPUs for the task, or a part of one such as 0.25; they are listed in CUDA_VISIBLE_DEVICES"},
+  {"gpus",            COPPICE_FIELD(exec, resources, milli_gpus),    same_result,  next_attempt, commands},
   {"nodes",           COPPICE_FIELD(exec, nodes),                    same_result,  next_attempt, commands, plain, {}, check_gang,
      count_from(1),
      "run the command on N nodes at once, which start, fail and resume together; resources apply to each node"},
@@ -294,6 +309,7 @@ constexpr option_field fields[] = {
      "standard input of the command: on the command line, a file name (- is your own standard input); in a "
      "definition file, the text itself"},
   {"",                COPPICE_FIELD(exec, separate_streams),         same_result},
+  {"",                COPPICE_FIELD(exec, terminal),                 other_result, refused,      commands, plain, {}, check_terminal},
   {"setup",           COPPICE_FIELD(exec, runs_in, setup),           other_result, next_attempt, commands, files, {}, {},
      {file, "FILE"},
      "run the command in an environment that each worker builds once from this conda environment file, requirements "

@@ -65,6 +65,8 @@ enum class value_kind : uint8_t {
   size,
   /// A size, or `none`.
   ram,
+  /// A count, or a fraction below 1.
+  gpus,
   signal,
   stop_signal,
   retry_rule,

@@ -3,6 +3,8 @@
 
 #include "runtime/spec/retry_default.hpp"
 
+#include "runtime/spec/product_defaults.hpp"
+
 #include <google/protobuf/util/message_differencer.h>
 
 namespace coppice {
@@ -53,6 +55,11 @@ void record_defaults(proto::DefinitionCommand& x) {
 }
 
 bool equals_across_defaults(proto::TaskSpec stored, proto::TaskSpec x) {
+  if (stored.has_default_timeout() || stored.has_default_ram()
+      || x.has_default_timeout() || x.has_default_ram()) {
+    clear_product_defaults(stored);
+    clear_product_defaults(x);
+  }
   // Depends on where the client's output goes, which is no option of the task.
   if (x.has_exec())
     x.mutable_exec()->set_separate_streams(stored.exec().separate_streams());

@@ -10,6 +10,7 @@
 #include "runtime/spec/option_tables.hpp"
 #include "runtime/spec/spec_json.hpp"
 #include "runtime/spec/split_spec.hpp"
+#include "runtime/task/resources.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
@@ -117,6 +118,8 @@ bool is_same_option(std::string_view key, const proto::TaskSpec& x,
 }
 
 std::string describe_option(std::string_view key, const proto::TaskSpec& x) {
+  if (auto part = x.exec().resources().milli_gpus(); key == "gpus" && part > 0)
+    return render_gpus(part);
   std::string out;
   for (auto path : paths_of(key))
     if (auto text = describe_field_at(x, path); !text.empty())

@@ -176,6 +176,25 @@ std::optional<std::string> peek_text(std::string_view encoded, int field) {
   return in.ConsumedEntireMessage() ? std::optional{text} : std::nullopt;
 }
 
+/// Returns an encoded message with only the fields that have the number
+/// *field*.
+std::string keep_field(std::string_view encoded, int field) {
+  using google::protobuf::internal::WireFormatLite;
+  google::protobuf::io::CodedInputStream in{
+    reinterpret_cast<const uint8_t*>(encoded.data()),
+    static_cast<int>(encoded.size())};
+  std::string out;
+  size_t begin = 0;
+  for (uint32_t tag = 0;
+       (tag = in.ReadTag()) != 0 && WireFormatLite::SkipField(&in, tag);) {
+    auto end = static_cast<size_t>(in.CurrentPosition());
+    if (WireFormatLite::GetTagFieldNumber(tag) == field)
+      out += encoded.substr(begin, end - begin);
+    begin = end;
+  }
+  return out;
+}
+
 /// Reads a bool field of an encoded message.
 bool peek_flag(std::string_view encoded, int field) {
   using google::protobuf::internal::WireFormatLite;
@@ -229,6 +248,16 @@ proto::FlowRun peek_run_time(std::string_view encoded) {
   out.mutable_scheduled()->ParseFromString(
     peek_text(run, proto::FlowRun::kScheduledFieldNumber).value_or(""));
   out.set_is_from_file(peek_flag(run, proto::FlowRun::kIsFromFileFieldNumber));
+  return out;
+}
+
+proto::FlowRun peek_parameters(std::string_view encoded) {
+  auto run = peek_text(encoded, proto::TaskSpec::kFlowFieldNumber).value_or("");
+  proto::FlowRun out;
+  out.ParseFromString(keep_field(run, proto::FlowRun::kParametersFieldNumber));
+  out.mutable_flow()->ParseFromString(
+    keep_field(peek_text(run, proto::FlowRun::kFlowFieldNumber).value_or(""),
+               proto::Flow::kParametersFieldNumber));
   return out;
 }
 

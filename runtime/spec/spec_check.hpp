@@ -45,6 +45,9 @@ std::string peek_name(std::string_view encoded);
 /// Reads only `scheduled`, `zone` and `is_from_file` from the spec of a run.
 proto::FlowRun peek_run_time(std::string_view encoded);
 
+/// Returns only the parameters of an encoded run, and those of its flow.
+proto::FlowRun peek_parameters(std::string_view encoded);
+
 /// Returns only the kind of an encoded spec and what to do after a failure:
 /// `kind`, `timeouts` and `retry`; `nullopt` if it is not a spec. Cheap, like
 /// `peek_command`.

@@ -28,7 +28,8 @@ void describe_spec(const proto::TaskSpec& x, proto::SubmitCommand::Item& out) {
   if (size.slots > 1)
     out.set_weight(size.slots);
   out.set_ram_mib(size.ram_mib);
-  out.set_gpus(size.gpus);
+  out.set_gpus(size.whole_gpus());
+  out.set_milli_gpus(size.gpu_part());
   out.set_nodes(x.exec().nodes());
   out.set_idempotency_key(x.idempotency_key());
   if (starts_later(x)) {

@@ -12,13 +12,17 @@ namespace coppice {
 
 bool asks_for_resources(const proto::TaskSpec& x) {
   auto& own = x.exec().resources();
-  return own.cpus() > 0 || own.ram_bytes() > 0 || own.gpus() > 0;
+  return own.cpus() > 0 || own.ram_bytes() > 0 || uses_gpus(own);
+}
+
+bool uses_gpus(const proto::TaskResources& x) {
+  return x.gpus() > 0 || x.milli_gpus() > 0;
 }
 
 resources size_of(const proto::TaskSpec& x) {
   auto& own = x.exec().resources();
   return {std::max({x.weight(), own.cpus(), 1u}), ram_to_book(own.ram_bytes()),
-          own.gpus()};
+          own.gpus(), own.milli_gpus()};
 }
 
 uint64_t next_ram(const proto::TaskResources& x, uint64_t bytes) {
@@ -35,6 +39,8 @@ result<> check_resources(const proto::ExecPayload& exec) {
   if (x.cpus() > max_cpus_or_gpus || x.gpus() > max_cpus_or_gpus)
     return wrong(x.cpus() > max_cpus_or_gpus ? "cpus" : "gpus",
                  "is more than 1000");
+  if (x.milli_gpus() > 0 && (x.gpus() > 0 || x.milli_gpus() >= whole_gpu))
+    return wrong("milli_gpus", "must be from 1 to 999, and excludes gpus");
   if (x.ram_bytes() == 0 && x.ram_max_bytes() > 0)
     return wrong("ram_bytes", "is missing: ram_max needs a first value");
   if (x.ram_bytes() > 0
@@ -45,7 +51,7 @@ result<> check_resources(const proto::ExecPayload& exec) {
   if (x.ram_max_bytes() > 0 && x.ram_max_bytes() < x.ram_bytes())
     return wrong("ram_max_bytes", "is less than the ram of the first attempt");
   for (std::string name : device_variables)
-    if (x.gpus() > 0 && exec.env().count(name) > 0)
+    if (uses_gpus(x) && exec.env().count(name) > 0)
       return wrong("gpus", "lets the node choose the devices; remove " + name
                              + " from the environment");
   return ok();

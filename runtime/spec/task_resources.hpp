@@ -31,6 +31,8 @@ inline constexpr std::array device_variables{"CUDA_VISIBLE_DEVICES",
 /// Returns whether a task requests processors, memory or GPUs.
 bool asks_for_resources(const proto::TaskSpec& x);
 
+bool uses_gpus(const proto::TaskResources& x);
+
 /// Returns what is booked for an attempt.
 resources size_of(const proto::TaskSpec& x);
 

@@ -58,7 +58,11 @@ const char* describe(proto::Reason x) noexcept {
     case proto::JOB_FAILED:
       return "a job failed";
     case proto::NEEDS_APPROVAL:
-      return "it waits for approval: somebody has to resume it";
+      return "it waits for approval";
+    case proto::REJECTED:
+      return "it was rejected";
+    case proto::NOT_APPROVED:
+      return "nobody approved it in time";
     case proto::AFTER_OTHERS:
       return "jobs before it have not ended";
     case proto::OVERLAPPED:

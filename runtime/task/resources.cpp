@@ -3,6 +3,8 @@
 
 #include "runtime/task/resources.hpp"
 
+#include <fmt/format.h>
+
 #include <bit>
 #include <vector>
 
@@ -28,11 +30,16 @@ uint64_t ram_to_book_before_format_26(uint64_t bytes) {
   return round_up_mib(bytes, 8, 16);
 }
 
+std::string render_gpus(uint64_t thousandths) {
+  return fmt::format("{}", static_cast<double>(thousandths) / whole_gpu);
+}
+
 std::string describe_amount(resource what, uint64_t amount) {
+  if (what == resource::gpus)
+    return render_gpus(amount) + (amount == whole_gpu ? " GPU" : " GPUs");
   auto n = std::to_string(amount);
-  if (what != resource::ram)
-    return n + (what == resource::slots ? " slot" : " GPU")
-           + (amount == 1 ? "" : "s");
+  if (what == resource::slots)
+    return n + (amount == 1 ? " slot" : " slots");
   // Rounded down only where that cannot hide a difference to a booked size.
   auto is_exact = amount > 0 && amount % 1'024 == 0;
   return is_exact || amount > uint64_t{128} << 10

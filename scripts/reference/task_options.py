@@ -23,7 +23,7 @@ KIND_OPTIONS = {"timeout", "stall_timeout", "attempts", "backoff", "max_backoff"
 #: The Python type of one value of each kind.
 TYPES = {
     "text": "str", "bytes": "str | bytes", "path": "AnyPath", "file": "AnyPath", "readonly_file": "AnyPath",
-    "flag": "bool", "count": "int", "priority": "int", "duration": "Time", "ram": "Size",
+    "flag": "bool", "count": "int", "priority": "int", "gpus": "float", "duration": "Time", "ram": "Size",
     "signal": "str | signal.Signals", "stop_signal": "str | signal.Signals",
     "retry_rule": 'Literal["failure", "loss", "never"]', "image": "AnyPath", "variable": "Mapping[str, Word]",
     "node_name": "str", "node_names": "str", "error_codes": "str | int", "exit_codes": "int",
@@ -116,8 +116,7 @@ def annotations(options: Iterable[Option]) -> str:
 
 def row(x: Option) -> str:
     json_path = re.sub(r"_(\w)", lambda found: found[1].upper(), x.path)
-    kind = "count_or_zero" if (x.kind, x.min) == ("count", "0") else x.kind
-    return f'    "{x.key}": ("{json_path}", "{kind}", {x.shape == "list"}),'
+    return f'    "{x.key}": ("{json_path}", "{x.kind}", {x.shape == "list"}),'
 
 
 def python_module(program: pathlib.Path) -> str:

@@ -5,10 +5,12 @@
 
 #include "runtime/lease/cause.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
 #include "storage/query/gang_query.hpp"
 #include "storage/query/piece_query.hpp"
+#include "storage/rows/approval_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -87,6 +89,10 @@ std::string canceller_of(const table_view& view, const task_id& id,
 std::string describe_end(const table_view& view, const task_id& id,
                          const proto::TaskRow& row,
                          const proto::Attempt& last) {
+  if (row.reason() == proto::REJECTED)
+    return describe_decision(last_decision_on(row));
+  if (row.reason() == proto::NOT_APPROVED)
+    return describe(row.reason());
   auto is_late = row.state() == proto::TIMED_OUT;
   if (!has_failed(row.state()) || (is_late && row.job().flow())) {
     auto late = describe_late_run(view, id, row);
@@ -138,6 +144,13 @@ proto::Cause find_any_cause(const table_view& view, const task_id& id,
   // The attempts of a skipped job are of earlier rounds.
   auto number = row.state() == proto::SKIPPED ? 0 : row.attempt();
   auto last = get_attempt(view, id, number).value_or(proto::Attempt{});
+  // So are those of a job that was not approved.
+  if (row.cancel_requested()
+      && (row.reason() == proto::REJECTED
+          || row.reason() == proto::NOT_APPROVED)) {
+    number = 0;
+    last.Clear();
+  }
   if (last.has_cause())
     return last.cause();
   if (row.has_job() && number != 0 && row.reason() != proto::BAD_INPUT)
@@ -158,8 +171,9 @@ proto::Cause find_cause(const table_view& view, const task_id& id,
            && row.reason() == proto::CANCEL_REQUESTED
            && !describe_late_run(view, id, row).empty();
   };
-  return has_failed(row.state()) || is_late() ? find_any_cause(view, id, row)
-                                              : proto::Cause{};
+  return has_failed(row.state()) || row.reason() == proto::REJECTED || is_late()
+           ? find_any_cause(view, id, row)
+           : proto::Cause{};
 }
 
 } // namespace coppice

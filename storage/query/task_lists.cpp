@@ -10,6 +10,7 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
+#include "runtime/text/utf8.hpp"
 #include "runtime/trigger/firing.hpp"
 #include "storage/old_formats.hpp"
 #include "storage/query/newest_walk.hpp"
@@ -63,7 +64,28 @@ bool is_about(const proto::Task& x, std::string_view text) {
         &x.progress().message(), &x.error().message(), &x.cause()})
     if (mentions(*said, text))
       return true;
-  return false;
+  return std::ranges::any_of(x.parameters(), [&](auto& y) {
+    return mentions(y.first + '=' + y.second, text);
+  });
+}
+
+/// Adds the parameters of a run that differ from their defaults.
+/// @returns Whether the run has the values that *what* asks for.
+bool add_parameters(const table_view& view, const proto::ListRequest& what,
+                    const task_id& id, proto::Task& out) {
+  constexpr size_t max_shown_bytes = 200;
+  if (!out.has_jobs())
+    return what.parameters().empty();
+  auto run = peek_parameters(get_spec(view, id).value_or(""));
+  auto is_in = [](auto& xs, auto& x) {
+    return xs.contains(x.first) && xs.at(x.first) == x.second;
+  };
+  for (auto& x : run.parameters())
+    if (!is_in(run.flow().parameters(), x))
+      (*out.mutable_parameters())[x.first]
+        = utf8_prefix(x.second, max_shown_bytes);
+  return std::ranges::all_of(
+    what.parameters(), [&](auto& x) { return is_in(run.parameters(), x); });
 }
 
 /// Returns the list that has everything asked for and little else, if there is
@@ -145,7 +167,8 @@ public:
   /// @copydoc is_full_with
   bool is_full_with(const task_id& id, proto::Task task) {
     amend_(id, task);
-    if (!selected(view_, what_, id, task))
+    if (!selected(view_, what_, id, task)
+        || !add_parameters(view_, what_, id, task))
       return is_full();
     // A job that has not had its turn has the name that its flow gives it.
     if (task.name().empty() || task.has_spec())
@@ -157,6 +180,8 @@ public:
         && (what_.name().empty() || what_.name() == task.name())) {
       bytes_ += task.spec().ByteSizeLong() + task.cause().size()
                 + task.item().size();
+      for (auto& [name, value] : task.parameters())
+        bytes_ += name.size() + value.size();
       for (auto& before : task.after())
         bytes_ += before.size();
       *out_.add_tasks() = std::move(task);

@@ -10,6 +10,8 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "runtime/text/strings.hpp"
+#include "storage/query/approvals.hpp"
 #include "storage/query/cause_query.hpp"
 #include "storage/query/gang_query.hpp"
 #include "storage/query/late_pieces.hpp"
@@ -116,7 +118,10 @@ void add_parts(const table_view& view, const task_id& id,
   // A job or run is leased to the group itself, so LEASED means running.
   out.set_state(proto::RUNNING);
   progress.set_message(out.queued() ? "waits for other runs"
-                                    : parts_text(job, parts));
+                       : out.unapproved().empty()
+                         ? parts_text(job, parts)
+                         : "waits for approval of "
+                             + join(out.unapproved(), ", "));
   progress.set_changed_ms(get_time(view).date_ms);
 }
 
@@ -320,6 +325,8 @@ proto::Task assemble(const table_view& view, const task_id& id,
     out.set_node_wait(describe_node_rule(view, id, row));
   if (has_ended(row.state()) && row.state() != proto::SUCCEEDED)
     add_cause(find_cause(view, id, row), out);
+  if (row.in_run() || row.job().flow())
+    add_approvals(view, id, row, out);
   if (row.has_job())
     add_parts(view, id, row, out);
   else if (row.has_gang())

@@ -74,7 +74,7 @@ leases_for_offers(const table_view& view, const proto::Hello& x,
     if (auto caps = limits.find(id.product);
         caps != limits.end() && !is_leased_here) {
       const resources size{std::max(needs->weight(), 1u), needs->ram_mib(),
-                           needs->gpus()};
+                           needs->gpus(), needs->milli_gpus()};
       auto held
         = from_room(get_leased(view, id.product).room()) + added[id.product];
       if (exceeded_cap(caps->second, held, size))

@@ -58,6 +58,11 @@ std::string canonical(const proto::ClassRow& x) {
     append_big_endian(out, ~uint32_t{1});
     append_big_endian(out, x.nodes());
   }
+  if (x.milli_gpus() > 0 || x.owner_key() != 0) {
+    append_big_endian(out, ~uint32_t{2});
+    append_big_endian(out, x.milli_gpus());
+    append_big_endian(out, x.owner_key());
+  }
   return out;
 }
 

@@ -8,6 +8,7 @@
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/private_queue.hpp"
 #include "runtime/spec/secret_names.hpp"
+#include "runtime/task/resources.hpp"
 
 #include <algorithm>
 
@@ -27,7 +28,9 @@ void need_table::add(const proto::ClassRow& x, uint64_t tasks) {
   out.set_tasks(tasks);
   out.set_slots(tasks * std::max(x.weight(), 1u));
   out.set_ram_bytes(tasks * (x.ram_mib() << 20));
-  out.set_gpus(tasks * x.gpus());
+  const uint64_t per_gpu = whole_gpu / std::max(x.milli_gpus(), 1u);
+  out.set_gpus(x.milli_gpus() > 0 ? (tasks + per_gpu - 1) / per_gpu
+                                  : tasks * x.gpus());
   add(out);
 }
 

@@ -44,7 +44,8 @@ resources size_of_class(const table_view& view, uint32_t task_class) {
   auto row = get_class(view, task_class).value_or(proto::ClassRow{});
   if (has_queue_label(row.labels()))
     return {};
-  return {std::max(row.weight(), 1u), row.ram_mib(), row.gpus()};
+  return {std::max(row.weight(), 1u), row.ram_mib(), row.gpus(),
+          row.milli_gpus()};
 }
 
 resources charge_of_class(const table_view& view, uint32_t task_class) {
@@ -75,7 +76,7 @@ void change_leased(table_view& view, const lease_changes& xs,
   for (auto [name, change] : xs) {
     auto one = size_of_class(view, name.second);
     auto n = static_cast<uint32_t>(std::abs(change));
-    resources all{n * one.slots, n * one.ram_mib, n * one.gpus};
+    auto all = one * n;
     auto row = get_leased(view, name.first);
     auto before = from_room(row.room());
     *row.mutable_room() = to_room(change > 0 ? before + all : before.less(all));
@@ -118,10 +119,21 @@ proto::UsageReply sum_usage(const table_view& view,
       names.emplace(row.number(), row.name());
   usage_report out;
   auto first_day = usage_day(what.since_ms());
+  auto last_day = what.has_until_ms() ? usage_day(what.until_ms()) : UINT32_MAX;
+  std::vector<std::string> by{what.by().begin(), what.by().end()};
+  if (by.empty())
+    by = {what.by_owner() ? "owner" : "product"};
   auto add = [&](const usage_key& key, const proto::UsageRow& x) {
-    if (key.day >= first_day && names.contains(key.product)
-        && is_owner_wanted(key.owner, what.owner()))
-      out.add(what.by_owner() ? key.owner : names[key.product], key.day, x);
+    if (key.day < first_day || key.day > last_day
+        || !names.contains(key.product)
+        || !is_owner_wanted(key.owner, what.owner()))
+      return;
+    auto keys = by;
+    for (auto& y : keys)
+      y = y == "owner"     ? key.owner
+          : y == "product" ? names[key.product]
+                           : usage_date(key.day).substr(0, y == "day" ? 10 : 7);
+    out.add(keys, key.day, x);
   };
   for_each_usage(view, first_day, add);
   usage_rows running;

@@ -311,6 +311,8 @@ enum class task_list : uint8_t {
   dependants = 15,
   satisfied_dependencies = 16,
   satisfied_dependants = 17,
+  /// Jobs with an `ApprovalRow` that wait for their approval.
+  approvals = 18,
 };
 
 void put_listed(table_view& view, task_list where, const task_id& id);

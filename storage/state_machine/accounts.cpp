@@ -25,7 +25,8 @@ void read_author(context ctx, const proto::Command& command) {
     ctx.effects.by = utf8_prefix(command.by(), max_owner_bytes);
 }
 
-void sign_action(context ctx, const task_id& id, proto::TaskAction::Kind kind) {
+void sign_action(context ctx, const task_id& id, proto::TaskAction::Kind kind,
+                 std::string_view what) {
   auto& by = ctx.effects.by;
   auto row = by ? load_task(ctx, id) : std::nullopt;
   if (!row)
@@ -37,6 +38,7 @@ void sign_action(context ctx, const task_id& id, proto::TaskAction::Kind kind) {
   auto& x = *all.Add();
   x.set_kind(kind);
   x.set_by(*by);
+  x.set_what(std::string{what});
   x.set_at_ms(ctx.date_ms);
   store_task(ctx, id, *row);
 }

@@ -6,7 +6,9 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/message_text.hpp"
+#include "runtime/text/utf8.hpp"
 #include "storage/old_formats.hpp"
+#include "storage/rows/approval_rows.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/run_progress.hpp"
@@ -75,7 +77,9 @@ void cancel(context ctx, const task_id& id, bool now, proto::Reason why,
   leave_waiting(ctx, id, *row);
   row->set_cancel_requested(true);
   end_task(ctx, id, *row,
-           why == proto::TOTAL_TIMEOUT ? proto::TIMED_OUT : proto::CANCELLED,
+           why == proto::TOTAL_TIMEOUT || why == proto::NOT_APPROVED
+             ? proto::TIMED_OUT
+             : proto::CANCELLED,
            why);
   store_task(ctx, id, *row);
   out.set_state(row->state());
@@ -90,6 +94,18 @@ void cancel_late(context ctx, const task_id& id,
     return set_error(*out.mutable_error(), ec::conflict,
                      "task " + to_string(id) + " does not wait for its start");
   cancel(ctx, id, true, proto::TOO_LATE, out);
+}
+
+/// Ends a job whose approval is overdue, unless somebody has decided since the
+/// leader checked.
+void cancel_unapproved(context ctx, const task_id& id,
+                       proto::CancelOutcome::Item& out) {
+  auto row = load_task(ctx, id);
+  if (!row || !is_approval_overdue(*row, ctx.now_ms))
+    return set_error(*out.mutable_error(), ec::conflict,
+                     "the approval of task " + to_string(id)
+                       + " is not overdue");
+  cancel(ctx, id, false, proto::NOT_APPROVED, out);
 }
 
 /// Suggests what a user can do with a task that has succeeded.
@@ -200,7 +216,8 @@ std::optional<error> why_not_held(const task_id& id,
   return std::nullopt;
 }
 
-void hold(context ctx, const task_id& id, bool resume,
+/// @param reason For an approval.
+void hold(context ctx, const task_id& id, bool resume, std::string_view reason,
           proto::HoldOutcome::Item& out) {
   auto row = load_task(ctx, id);
   if (!row)
@@ -215,6 +232,10 @@ void hold(context ctx, const task_id& id, bool resume,
   if (waits)
     leave_waiting(ctx, id, *row);
   row->set_paused(!resume);
+  auto action = !resume ? proto::TaskAction::PAUSED
+                : row->has_approval() && row->reason() == proto::NEEDS_APPROVAL
+                  ? proto::TaskAction::APPROVED
+                  : proto::TaskAction::RESUMED;
   if (resume && row->reason() == proto::NEEDS_APPROVAL)
     row->set_reason(proto::NEW);
   touch(ctx, *row);
@@ -226,12 +247,37 @@ void hold(context ctx, const task_id& id, bool resume,
   if (waits)
     enter_waiting(ctx, id, *row, due);
   store_task(ctx, id, *row);
-  sign_action(ctx, id,
-              resume ? proto::TaskAction::RESUMED : proto::TaskAction::PAUSED);
+  sign_action(ctx, id, action, reason);
   if (row->has_job() && !waits)
     hold_parts(ctx, id);
   if (row->due_ms() == 0 && (waits || row->has_job()))
     out.set_task_class(row->task_class());
+}
+
+/// Approves or rejects a job. The same user may repeat the last decision.
+void decide(context ctx, const task_id& id, const proto::HoldCommand& command,
+            proto::HoldOutcome::Item& out) {
+  auto row = load_task(ctx, id);
+  if (!row)
+    return set_unknown(ctx, *out.mutable_error(), id);
+  auto reason = utf8_prefix(command.reason(), max_decision_reason_bytes);
+  if (awaits_approval(*row)
+      && command.decision() == proto::TaskAction::APPROVED)
+    return hold(ctx, id, true, reason, out);
+  if (awaits_approval(*row)) {
+    proto::CancelOutcome::Item end;
+    cancel(ctx, id, false, proto::REJECTED, end);
+    out.set_state(end.state());
+    return sign_action(ctx, id, proto::TaskAction::REJECTED, reason);
+  }
+  out.set_state(row->state());
+  auto last = last_decision_on(*row);
+  if (last.kind() != command.decision() || last.by() != ctx.effects.by)
+    set_error(*out.mutable_error(), ec::conflict,
+              "task " + to_string(id) + " does not wait for approval"
+                + (last.at_ms() != 0   ? ": " + describe_decision(last)
+                   : row->job().flow() ? "; name its job, as RUN/JOB"
+                                       : ""));
 }
 
 void wake(context ctx, const task_id& id, bool ends_node_wait,
@@ -316,6 +362,11 @@ void apply_cancel(context ctx, const proto::CancelCommand& command,
       cancel_late(ctx, to_id(id), *outcome.add_items());
     return;
   }
+  if (command.reason() == proto::NOT_APPROVED) {
+    for (auto& id : command.ids())
+      cancel_unapproved(ctx, to_id(id), *outcome.add_items());
+    return;
+  }
   auto why = command.reason() == proto::TOTAL_TIMEOUT
                  || command.reason() == proto::OVERLAPPED
                ? command.reason()
@@ -346,7 +397,10 @@ void apply_retry(context ctx, const proto::RetryCommand& command,
 void apply_hold(context ctx, const proto::HoldCommand& command,
                 proto::HoldOutcome& outcome) {
   for (auto& id : command.ids())
-    hold(ctx, to_id(id), command.resume(), *outcome.add_items());
+    if (command.decision() == proto::TaskAction::UNKNOWN)
+      hold(ctx, to_id(id), command.resume(), {}, *outcome.add_items());
+    else
+      decide(ctx, to_id(id), command, *outcome.add_items());
 }
 
 void apply_wake(context ctx, const proto::WakeCommand& command,

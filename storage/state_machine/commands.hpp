@@ -694,7 +694,8 @@ bool keeps_accounts(context ctx);
 void read_author(context ctx, const proto::Command& command);
 
 /// Records what the author of the command did to a task, if a user sent it.
-void sign_action(context ctx, const task_id& id, proto::TaskAction::Kind kind);
+void sign_action(context ctx, const task_id& id, proto::TaskAction::Kind kind,
+                 std::string_view what = {});
 
 /// Counts the end of an attempt.
 /// @param row Still as it was leased.

@@ -88,6 +88,12 @@ std::optional<decided_job> begin_turn(context ctx, const task_id& run,
   row.set_always(turn.always());
   row.set_paused(turn.approve());
   row.set_reason(turn.approve() ? proto::NEEDS_APPROVAL : proto::NEW);
+  row.clear_approval();
+  if (turn.has_approval()) {
+    *row.mutable_approval() = turn.approval();
+    if (auto time = std::min(turn.approval().due_ms(), max_time_ms); time > 0)
+      row.mutable_approval()->set_due_ms(ctx.now_ms + time);
+  }
   forget_tries(row);
   // The total clock of a job that always runs starts now: the run has to end.
   row.set_first_leased_ms(turn.always() ? ctx.now_ms : 0);

@@ -147,6 +147,8 @@ void enter_waiting(context ctx, const task_id& id, proto::TaskRow& row,
 }
 
 void put_waiting(context ctx, const task_id& id, const proto::TaskRow& row) {
+  if (row.has_approval() && row.reason() == proto::NEEDS_APPROVAL)
+    put_listed(ctx.view, task_list::approvals, id);
   if (row.pooled() && row.due_ms() != never_due_ms)
     put_listed(ctx.view, task_list::pooled, id);
   else if (row.pooled())
@@ -202,6 +204,8 @@ void queue_again(context ctx, const task_id& id, proto::TaskRow& row) {
 }
 
 void leave_waiting(context ctx, const task_id& id, const proto::TaskRow& row) {
+  if (row.has_approval())
+    erase_listed(ctx.view, task_list::approvals, id);
   if (row.due_ms() == 0)
     return erase_queued(ctx.view, to_queued(id, row));
   erase_due(ctx.view, {row.due_ms(), id});

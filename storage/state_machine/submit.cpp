@@ -128,6 +128,8 @@ private:
            && class_row_.weight() == item.weight()
            && class_row_.ram_mib() == item.ram_mib()
            && class_row_.gpus() == item.gpus()
+           && class_row_.milli_gpus() == item.milli_gpus()
+           && class_row_.owner_key() == item.owner_key()
            && class_row_.nodes() == item.nodes() && item.pools().empty()
            && class_row_.pools().empty();
   }

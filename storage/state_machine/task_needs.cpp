@@ -75,7 +75,7 @@ bool has_sane_class(const proto::SubmitCommand::Item& x) {
          && x.spec().size() <= max_spec_bytes && x.not_before_ms() >= 0
          && x.not_before_ms() <= max_time_ms && x.priority() <= max_priority
          && x.priority() >= -max_priority && x.pools_size() <= max_pools
-         && x.nodes() <= max_gang_nodes
+         && x.nodes() <= max_gang_nodes && x.milli_gpus() < whole_gpu
          && std::ranges::all_of(x.pools(), is_pool);
 }
 
@@ -85,6 +85,8 @@ proto::ClassRow class_needed_by(const proto::SubmitCommand::Item& x) {
   out.set_weight(x.weight());
   out.set_ram_mib(x.ram_mib());
   out.set_gpus(x.gpus());
+  out.set_milli_gpus(x.milli_gpus());
+  out.set_owner_key(x.owner_key());
   out.set_nodes(x.nodes());
   *out.mutable_labels() = x.labels();
   *out.mutable_pools() = x.pools();

@@ -94,7 +94,7 @@ coppice_add_test(process.damage_trial
   COMMAND trials/damage_trial.py ${coppice} --three 3 --one 6 --lanes 1)
 foreach(name visitor secrets resources sharing people fleet daemons inputs registry names running members neighbours
     slurm slurm_answers shell output renewal resume slips state takeover change setups stop bench supervision shards
-    addresses gangs everyday strangers pipelines)
+    addresses gangs everyday strangers pipelines lab)
   coppice_add_test(process.${name}_trial COMMAND trials/${name}_trial.py ${coppice})
 endforeach()
 coppice_add_test(process.user_code_trial NEEDS faulty-node

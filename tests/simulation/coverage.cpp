@@ -27,6 +27,10 @@ const std::set<std::string> exceptions = {
   // The keeper loads secrets, and the command line evaluates the other two.
   "option: exec.secrets", "option: exec.files.exclude_from",
   "option: exec.files.gitignore",
+  // It needs a real terminal.
+  "option: exec.terminal",
+  // The leader sets them after the submit.
+  "option: has_default_timeout", "option: has_default_ram",
   // Only the command line restores a backup.
   "reason: RESTORED"};
 
@@ -39,7 +43,8 @@ const std::set<proto::Reason> reasons_of_tasks
      proto::FAILED_BEFORE,      proto::LEFT_OUT,
      proto::BAD_INPUT,          proto::NEEDS_APPROVAL,
      proto::AFTER_OTHERS,       proto::OVERLAPPED,
-     proto::TOO_LATE,           proto::DEPENDENCIES};
+     proto::TOO_LATE,           proto::DEPENDENCIES,
+     proto::REJECTED,           proto::NOT_APPROVED};
 
 /// Without these, some rules would hold trivially.
 constexpr const char* rare_cases[]

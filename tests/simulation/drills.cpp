@@ -66,9 +66,10 @@ public:
       out.mutable_files()->add_outputs("shards");
   }
 
-  std::string submit(const proto::TaskSpec& spec) {
+  std::string submit(const proto::TaskSpec& spec, const std::string& by = "") {
     record(user.number, "submits " + spec.ShortDebugString());
     proto::Request request;
+    request.set_by(by);
     request.mutable_submit()->add_specs(spec.SerializeAsString());
     auto reply = all.insist(request);
     expect(!reply.has_error() && !reply.submit().items(0).has_error(), 1,
@@ -248,10 +249,28 @@ void drill_full_cluster(drill& x) {
            "more work was preempted than necessary");
 }
 
+/// Starts the command while a colleague has many tasks in the same product.
+void start_beside_colleague(drill& x) {
+  proto::TaskSpec other;
+  other.set_kind("exec");
+  other.set_product("drill");
+  other.set_weight(slots_of_worker);
+  program_plan{x.user.number, 30, 0}.write_to(*other.mutable_exec());
+  x.user.limits.add(never);
+  for (size_t i = 0; i < 6 * x.all.worker_count(); ++i) {
+    other.set_idempotency_key(std::to_string(i));
+    x.submit(other, "colleague@laptop");
+  }
+  auto before = x.user.executions.size();
+  x.start(29);
+  x.expect(x.processes().front()->number <= before + 2 * x.all.worker_count(),
+           29, "the tasks of a colleague have held up the command");
+}
+
 void drill_wrong_output(drill& x) {
   x.exec().mutable_files()->add_outputs("typo");
   x.plan.steps = 5;
-  x.start();
+  start_beside_colleague(x);
   x.expect(x.await_end().error().code() == "missing_output", 1,
            "the output is not reported as missing");
   proto::Request request;

@@ -117,6 +117,7 @@ void launcher::start(const proto::StartCommand& x) {
   added->code = std::make_unique<program>(book_, owner_.name, x, report);
   added->record.set_id(x.id());
   added->record.set_note(x.note());
+  check_gpus(added->code->user());
   auto& started = *added->record.mutable_started();
   started.set_id(x.id());
   started.set_pid(INT32_MAX); // No real process has it.
@@ -127,6 +128,19 @@ void launcher::start(const proto::StartCommand& x) {
   started.set_can_attach(true);
   emit(&event::mutable_started, started);
   spawn(owner_, [this, added] { run(*added); });
+}
+
+void launcher::check_gpus(const user_record& user) const {
+  std::map<std::string, uint32_t> used;
+  for (auto& [id, x] : commands_) {
+    proto::AttemptNote note;
+    if (x->record.has_exited() || !note.ParseFromString(x->record.note()))
+      continue;
+    auto part = note.spec().exec().resources().milli_gpus();
+    for (auto& name : note.devices())
+      require((used[name] += part > 0 ? part : 1'000) <= 1'000, 28, user.number,
+              "GPU " + name + " of " + owner_.name + " is overbooked");
+  }
 }
 
 void launcher::stop(command& x, const proto::StopCommand& order) {

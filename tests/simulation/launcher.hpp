@@ -55,6 +55,8 @@ private:
 
   void adopt(command& x);
 
+  void check_gpus(const user_record& user) const;
+
   void list();
 
   void forget(uint64_t id);

@@ -91,8 +91,10 @@ void add_size(draft& x) {
     x.spec.set_weight(2);
   else if (percent(40))
     x.exec().mutable_resources()->set_cpus(1 + below(2));
-  else if (percent(50))
+  else if (percent(30))
     x.exec().mutable_resources()->set_gpus(1);
+  else if (percent(60))
+    x.exec().mutable_resources()->set_milli_gpus(250 * (1 + below(3)));
   else
     x.spec.add_pools("licences:2");
 }

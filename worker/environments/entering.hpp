@@ -5,6 +5,7 @@
 
 #include "proto/launcher.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/spec/task_resources.hpp"
 
 #include <filesystem>
 
@@ -37,7 +38,7 @@ result<> enter_image(const std::filesystem::path& image,
 
 /// Returns the Apptainer flag that exposes GPUs; empty if *x* needs none.
 inline std::string gpu_flag_for(const proto::TaskResources& x, bool is_amd) {
-  return x.gpus() == 0 ? "" : is_amd ? "--rocm" : "--nv";
+  return !uses_gpus(x) ? "" : is_amd ? "--rocm" : "--nv";
 }
 
 } // namespace coppice

@@ -4,6 +4,7 @@
 #include "actors/worker/kinds/exec_command.hpp"
 
 #include "files/attempt_files.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/os/endpoints.hpp"
 #include "runtime/os/files.hpp"
@@ -267,6 +268,16 @@ proto::StartCommand command_for(const run_start& start,
   return x;
 }
 
+bool has_terminal(const run_start& x) {
+  return x.spec->exec().terminal() && (!x.rank || x.rank->number() == 0);
+}
+
+/// Puts a program before the command, and so outside of its container.
+void run_through(std::vector<std::string> words, proto::StartCommand& x) {
+  words.insert(words.end(), x.argv().begin(), x.argv().end());
+  x.mutable_argv()->Assign(words.begin(), words.end());
+}
+
 /// Lets the clients that a command starts act as the owner of its task.
 void add_token(const std::string& token, const command_settings& settings,
                proto::StartCommand& out) {
@@ -290,6 +301,8 @@ apply_attempt_context(const run_start& x, const command_settings& settings,
   if (who.saves_folder)
     add_variable(out, saved_folder_variable, out.working_folder());
   auto done = add_rights(who.rights, x.spec->exec().secrets(), out);
+  if (x.devices && !x.devices->empty())
+    grant_gpu_access(out);
   if (auto& exec = x.spec->exec(); exec.runs_in().has_setup())
     enter_setup(x.environment, out);
   else if (done && exec.has_runs_in())
@@ -346,6 +359,13 @@ result<proto::StartCommand> prepare_command(const run_start& x,
   if (!done)
     return done.error();
   out.mutable_leftovers()->set_are_awaited(awaits);
+  if (has_terminal(x)) {
+    run_through({settings.program, "terminal", "serve", x.folder,
+                 std::to_string(terminal_timeout.count())},
+                out);
+    out.set_stops_main(true);
+    out.clear_stop_signal();
+  }
   return out;
 }
 
@@ -360,11 +380,8 @@ prepare_side_command(const run_start& x, const command_settings& settings,
                   ::lstat(temporary_folder_of(x.folder).c_str(), &info) == 0
                     && info.st_uid == (user ? user->ids.uid() : ::geteuid()));
   *out.mutable_argv() = order.argv();
-  // An image may have no bash.
   if (out.argv().empty())
-    for (auto* word :
-         {"/bin/sh", "-c", "command -v bash >/dev/null && exec bash; exec sh"})
-      out.add_argv(word);
+    out.mutable_argv()->Assign(default_shell.begin(), default_shell.end());
   if (order.has_window())
     add_variable(out, "TERM", order.terminal());
   out.clear_wants_group();
@@ -375,6 +392,10 @@ prepare_side_command(const run_start& x, const command_settings& settings,
   out.clear_leftovers();
   out.set_stop_signal(SIGHUP);
   COPPICE_TRY(apply_attempt_context(x, settings, who, out));
+  if (has_terminal(x) && order.has_window() && order.argv().empty()) {
+    out.clear_argv();
+    run_through({settings.program, "terminal", "join", x.folder}, out);
+  }
   return out;
 }
 

@@ -130,7 +130,7 @@ struct limit_option {
   uint64_t max_count = max_share;
 };
 
-constexpr std::array<limit_option, 6> limit_options{{
+constexpr std::array<limit_option, 7> limit_options{{
   {"share",
    "relative weight of the product in fair-share scheduling (default 1)", 1,
    [](auto& x, auto n) { x.set_share(static_cast<uint32_t>(n)); }},
@@ -145,34 +145,55 @@ constexpr std::array<limit_option, 6> limit_options{{
    UINT32_MAX},
   {"max-files", "maximum size of the product's stored files, or 'none'",
    std::nullopt, [](auto& x, auto n) { x.set_max_file_bytes(n); }, 1'024},
+  {"default-ram", "--ram of the commands that have none, or 'none'",
+   std::nullopt, [](auto& x, auto n) { x.set_default_ram_bytes(n); }},
+}};
+
+struct time_option {
+  const char* flag;
+  const char* brief;
+  void (proto::ProductLimits::*set)(int64_t);
+};
+
+constexpr std::array<time_option, 3> time_options{{
+  {"default-timeout",
+   "--timeout of the tasks that have no time limit, or 'none'",
+   &proto::ProductLimits::set_default_timeout_ms},
+  {"max-timeout", "refuse tasks whose attempts could run for longer, or 'none'",
+   &proto::ProductLimits::set_max_timeout_ms},
+  {"history",
+   "how long to keep the product's successful tasks and their outputs, in "
+   "place of history.keep, or 'none'",
+   &proto::ProductLimits::set_history_ms},
 }};
 
 void declare_limits(po::options_description& x) {
   for (auto& y : limit_options)
     x.add_options()(y.flag, text_value(y.min_count ? "N" : "SIZE"), y.brief);
-  x.add_options()("history", text_value("TIME"),
-                  "how long to keep the product's successful tasks and their "
-                  "outputs, in place of history.keep, or 'none'");
+  for (auto& y : time_options)
+    x.add_options()(y.flag, text_value("TIME"), y.brief);
 }
 
-result<> read_history(const std::string& text, proto::LimitsChange& out) {
+result<> read_time(const time_option& x, const std::string& text,
+                   proto::LimitsChange& out) {
   if (text == "none") {
-    out.mutable_reset()->set_history_ms(0);
+    (out.mutable_reset()->*x.set)(0);
     return ok();
   }
   auto time = parse_duration(text, {min_history, max_history});
   if (!time)
-    return usage_error("--history: " + quote(text)
+    return usage_error(std::string{"--"} + x.flag + ": " + quote(text)
                        + " is neither 'none' nor a duration from 1s to 3650d, "
                          "such as 12h");
-  out.mutable_set()->set_history_ms(time.value().count());
+  (out.mutable_set()->*x.set)(time.value().count());
   return ok();
 }
 
 result<proto::LimitsChange> read_limits(const arguments& args) {
   proto::LimitsChange out;
-  if (args.has("history"))
-    COPPICE_TRY(read_history(args.text("history"), out));
+  for (auto& x : time_options)
+    if (args.has(x.flag))
+      COPPICE_TRY(read_time(x, args.text(x.flag), out));
   for (auto& x : limit_options) {
     if (!args.has(x.flag))
       continue;
@@ -210,9 +231,8 @@ result<action> prepare_product(const arguments& args) {
   auto change = COPPICE_TRY(read_limits(args));
   auto sets = !args.words.empty() && args.words[0] == "set";
   if (sets != (change.ByteSizeLong() > 0))
-    return usage_error(
-      "'set PRODUCT' must be used with --share, --max-slots, "
-      "--max-ram, --max-gpus, --max-waiting, --max-files or --history");
+    return usage_error("'set PRODUCT' must be used with --share, a cap such as "
+                       "--max-slots, or another limit; see --help");
   if (!sets)
     return prepare_bind(args);
   COPPICE_TRY(expect_words(args, 2, 2, "the product"));
@@ -242,7 +262,7 @@ const command products_command_info{
 
 const command product_command_info{
   .name = "product",
-  .brief = "set the share, caps and history of a product, or its shard",
+  .brief = "set the share, limits and history of a product, or its shard",
   .synopsis = "[options] set PRODUCT | bind PRODUCT SHARD",
   .text
   = "'set' changes only the limits that you specify, and does not stop\n"

@@ -10,6 +10,7 @@
 #include "apps/render/render_outcomes.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/flow/flow_start.hpp"
+#include "runtime/text/utf8.hpp"
 #include "runtime/trigger/definition_review.hpp"
 
 #include <map>
@@ -23,7 +24,8 @@ namespace {
 
 void declare_flow(po::options_description& x) {
   x.add_options()("parameter,p", texts_value("NAME=VALUE"),
-                  "start, backfill: parameter of the run; may be repeated")(
+                  "start, backfill: parameter of the run; history: only runs "
+                  "with this value; may be repeated")(
     "key", text_value("KEY"),
     "start: idempotency key; starting again with the same key returns the "
     "existing run")("wait,w", "start: show progress until the run has ended")(
@@ -119,14 +121,9 @@ void warn_if_unknown(context& ctx, const std::string& flow) {
                  + "; 'coppice flow list' lists them");
 }
 
-exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
-                    bool json) {
+exit_code list_runs(context& ctx, proto::ListRequest what, bool json) {
   std::vector<proto::Task> runs;
-  proto::ListRequest what;
-  what.set_product(product_of_flow(flow));
-  what.set_flow(flow);
-  what.set_newest_first(true);
-  what.set_limit(static_cast<uint32_t>(limit));
+  const size_t limit = what.limit();
   do {
     proto::Request request;
     *request.mutable_list() = what;
@@ -138,7 +135,7 @@ exit_code list_runs(context& ctx, const std::string& flow, size_t limit,
     what.set_after_ms(reply.list().next_ms());
   } while (!what.after().empty() && runs.size() < limit);
   if (runs.empty())
-    warn_if_unknown(ctx, flow);
+    warn_if_unknown(ctx, what.flow());
   if (json)
     for (auto& x : runs)
       ctx.out << to_json(x) << "\n";
@@ -181,9 +178,20 @@ exit_code skip_jobs(context& ctx, const std::string& run,
 
 result<action> prepare_runs(const arguments& args) {
   auto limit = COPPICE_TRY(args.number("limit", 20, 1, 1'000));
-  return action{[flow = args.words[1], n = static_cast<size_t>(limit),
-                 json = args.has("json")](context& ctx) {
-    return list_runs(ctx, flow, n, json);
+  proto::ListRequest what;
+  what.set_flow(args.words[1]);
+  what.set_product(product_of_flow(what.flow()));
+  what.set_newest_first(true);
+  what.set_limit(static_cast<uint32_t>(limit));
+  for (auto& text : args.texts("parameter")) {
+    auto equals = text.find('=');
+    if (equals == text.npos || !is_valid_utf8(text))
+      return usage_error("--parameter: " + quote(text) + " is not NAME=VALUE");
+    (*what.mutable_parameters())[text.substr(0, equals)]
+      = text.substr(equals + 1);
+  }
+  return action{[what, json = args.has("json")](context& ctx) {
+    return list_runs(ctx, what, json);
   }};
 }
 

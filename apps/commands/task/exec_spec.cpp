@@ -9,6 +9,7 @@
 #include "config/node/task_options.hpp"
 #include "config/node/values.hpp"
 #include "config/slurm/batch_script.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/spec/option_defaults.hpp"
 #include "runtime/spec/option_fields.hpp"
 #include "runtime/spec/spec_change.hpp"
@@ -200,6 +201,14 @@ result<> set_command(const arguments& args, proto::TaskSpec& spec) {
   if (!args.words.empty() && !args.tail.empty() && has_patterns(args))
     return usage_error(quote(args.words[0])
                        + " belongs to no option; put patterns in quotes");
+  if ((args.has("interactive") || args.has("tty")) && !has_script
+      && args.words.empty() && args.tail.empty()) {
+    spec.set_kind("exec");
+    spec.set_name("shell");
+    spec.mutable_exec()->mutable_argv()->Assign(default_shell.begin(),
+                                                default_shell.end());
+    return ok();
+  }
   if (!args.words.empty() || (!args.separated && !has_script))
     return usage_error(
       has_script ? "put -- before the arguments of the script"
@@ -303,6 +312,8 @@ void declare_run_options(boost::program_options::options_description& x) {
   declare_split_options(x);
   add("wait,w", "show progress until the task has ended");
   add("follow,f", "print the output, and exit with the command's status");
+  add("interactive,i", "run the command, or a shell, in this terminal");
+  add("tty,t", "the same, so that you can write -it");
   add("json", "print JSON objects instead of the id");
   add("quiet,q", "print only errors, for cron");
 }

@@ -4,6 +4,7 @@
 #include "apps/cli/command_list.hpp"
 #include "apps/cli/job_names.hpp"
 #include "apps/cli/local_inputs.hpp"
+#include "apps/commands/attach/interactive.hpp"
 #include "apps/commands/task/exec_spec.hpp"
 #include "apps/commands/task/file_choice.hpp"
 #include "apps/commands/task/follow_run.hpp"
@@ -90,7 +91,19 @@ struct followed_task {
   bool has_succeeded = false;
 };
 
+followed_task follow_in_terminal(context& ctx,
+                                 const run_command_options& what) {
+  terminal_user user{ctx};
+  auto submitted = submit_run(ctx, what);
+  if (!submitted)
+    return {};
+  auto code = user.use(submitted.value().id(), terminal_user::cancel_waiting);
+  return {code, submitted.value().id(), code == exit_code::success};
+}
+
 followed_task follow_to_end(context& ctx, run_command_options what) {
+  if (what.spec.exec().terminal())
+    return follow_in_terminal(ctx, what);
   // Catch Ctrl-C before submitting, so that an interrupt always cancels the
   // task.
   run_follower follower{ctx};
@@ -109,7 +122,7 @@ exit_code run_followed(context& ctx, run_command_options what) {
   if (complete_run(ctx, what) != exit_code::success)
     return follow_failed;
   auto [code, id, has_succeeded] = follow_to_end(ctx, what);
-  if (!has_succeeded && !id.empty())
+  if (!has_succeeded && !id.empty() && !what.spec.exec().terminal())
     hint_at_unsent_file(ctx, id, what.spec);
   if (has_succeeded && !what.quiet
       && what.spec.exec().files().outputs().empty())
@@ -140,12 +153,30 @@ exit_code run(context& ctx, run_command_options what) {
   return what.json && known ? print_task(ctx, item.id(), code) : code;
 }
 
+result<> check_interactive(const arguments& args) {
+  for (std::string name :
+       {"json", "nodes", "split", "table", "stdin", "attempts", "retry-on",
+        "ram-max", "preemptible", "continue-on", "stop-signal"})
+    if (args.has(name))
+      return usage_error(
+        "--" + name + " does not work with -it"
+        + (name == "nodes" ? "; use 'coppice slurm salloc'" : ""));
+  if (!local_window_size())
+    return usage_error("-it needs a terminal; without one, use --follow");
+  return ok();
+}
+
 result<action> prepare_run(const arguments& args) {
   auto spec = COPPICE_TRY(exec_spec(args));
   auto table = COPPICE_TRY(set_table(args, spec));
   run_command_options what{std::move(spec),    args.has("wait"),
                            args.has("follow"), args.has("json"),
                            args.has("quiet"),  table};
+  if (args.has("interactive") || args.has("tty")) {
+    COPPICE_TRY(check_interactive(args));
+    make_interactive(what.spec);
+    what.follow = true;
+  }
   if (what.quiet && what.json)
     return usage_error("--quiet and --json contradict each other");
   if (what.follow && what.json)
@@ -175,6 +206,7 @@ When:       --after ID            start when this task has succeeded
             --split N|@FILE       run N times, or per line; --table for CSV
 Watching:   -w, --wait            show progress until the task has ended
             -f, --follow          print its output, and exit with its status
+            -it                   open a shell, or COMMAND, in this terminal
 
 Example: coppice run -f --input data.txt --output sorted.txt -- \
            sort -o sorted.txt data.txt
@@ -198,6 +230,10 @@ const command run_command_info{
     "a timeout, 127 if it cannot start, and 125 for an error in the cluster.\n"
     "The id goes to standard error, and Ctrl-C cancels the task. If it\n"
     "succeeds, its --output files are fetched into the current folder.\n"
+    "\n"
+    "With -it, the command, or a shell, runs in this terminal, which is not\n"
+    "logged. The job starts only once, and survives a lost connection for 10\n"
+    "minutes; 'coppice exec ID' returns to it.\n"
     "\n"
     "There is no shell unless you start one:\n"
     "\n"

@@ -70,6 +70,7 @@ exit_code list(context& ctx, task_list_options what) {
     proto::Request request;
     *request.mutable_list() = what.request;
     request.set_stale(what.stale);
+    request.set_wants_waits(true);
     auto reply
       = COPPICE_TRY(find_tasks(ctx, std::move(request), what.request.limit()));
     if (first)
@@ -104,6 +105,7 @@ exit_code show_overview(context& ctx) {
   for (auto& states : std::vector<std::vector<proto::TaskState>>{
          {proto::LEASED, proto::RUNNING}, {proto::WAITING}, {}}) {
     proto::Request request;
+    request.set_wants_waits(true);
     request.mutable_list()->set_newest_first(true);
     request.mutable_list()->mutable_states()->Add(states.begin(), states.end());
     request.mutable_list()->set_wants_total(states.empty());

@@ -42,7 +42,7 @@ class TableCommandOptions(TypedDict, total=False):
     cpus: int | None
     ram: Size | None
     ram_max: Size | None
-    gpus: int | None
+    gpus: float | None
     nodes: int | None
     mpi: bool | None
     input: AnyPath | Iterable[AnyPath] | None
@@ -90,7 +90,7 @@ ROWS: dict[str, tuple[str, str, bool]] = {
     "cpus": ("exec.resources.cpus", "count", False),
     "ram": ("exec.resources.ramBytes", "ram", False),
     "ram_max": ("exec.resources.ramMaxBytes", "ram", False),
-    "gpus": ("exec.resources.gpus", "count_or_zero", False),
+    "gpus": ("exec.resources.gpus", "gpus", False),
     "nodes": ("exec.nodes", "count", False),
     "mpi": ("exec.mpi", "flag", False),
     "input": ("exec.files.inputs", "file", True),

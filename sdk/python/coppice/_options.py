@@ -62,6 +62,14 @@ def count(x: int) -> int:
     return x
 
 
+def gpus(x: float) -> int:
+    """Returns a number of GPUs, or a part of one, in thousandths."""
+    n = float(x)
+    if n < 0 or not (n.is_integer() or 0.001 <= n < 1):
+        raise ValueError(f"{x!r} is not a whole number, or a part of one GPU such as 0.25")
+    return int(n * 1000 + 1e-6)
+
+
 def task_ids(xs: Any) -> list[str]:
     return [word(getattr(x, "id", x)) for x in ([xs] if isinstance(xs, str) or hasattr(xs, "id") else xs)]
 
@@ -85,7 +93,7 @@ CONVERTERS: dict[str, Callable[[Any], object]] = {
     "readonly_file": lambda x: {"path": word(x), "isReadonly": True},
     "flag": lambda x: x,
     "count": count,
-    "count_or_zero": word,
+    "gpus": gpus,
     "priority": word,
     "duration": duration,
     "ram": size,
@@ -146,6 +154,9 @@ def given_fields(options: Mapping[str, object], allowed: Collection[str]) -> Jso
             place[last] = place[last] + convert(value) if last in place else convert(value)  # Both kinds of input.
         except (TypeError, ValueError) as why:
             raise (TypeError if isinstance(why, TypeError) else ValueError)(f"{name}: {why}") from None
+        if name == "gpus":
+            place["gpus"], part = divmod(place["gpus"], 1000)
+            place.update({"milliGpus": part} if part else {})
     return spec
 
 

@@ -81,6 +81,14 @@ class Task:
     def resume(self) -> None:
         self._gateways.ask(target("tasks", self.id, "resume"), b"")
 
+    def approve(self, reason: str = "") -> None:
+        """Lets a job start that waits for approval."""
+        self._gateways.ask(target("tasks", self.id, "approve", reason=reason), b"")
+
+    def reject(self, reason: str = "") -> None:
+        """Ends a job that waits for approval, without running it."""
+        self._gateways.ask(target("tasks", self.id, "reject", reason=reason), b"")
+
     def change(self, argv: Iterable[Word] | None = None, *, now: bool = False,
                **options: Unpack[CommandOptions]) -> Json:
         """Corrects the command or options, as `coppice change` does, and returns what that prints with --json."""

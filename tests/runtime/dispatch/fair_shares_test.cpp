@@ -74,7 +74,7 @@ void require_no_starvation(uint32_t seed, bool has_caps) {
   saturated_cluster x{std::vector(1 + below(2), node), 1 + below(3), seed};
   for (auto n = 2 + below(4); n > 0; --n) {
     resources size{1 + below(node.slots), uint64_t{1'000} * below(5),
-                   below(node.gpus + 1)};
+                   below(node.whole_gpus() + 1)};
     auto takes_ms = 500 + below(2'000);
     auto share = 1 + below(50);
     if (has_caps && below(2) == 0)

@@ -6,6 +6,7 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <map>
 #include <set>
 
 using namespace coppice;
@@ -40,16 +41,19 @@ bool starts_despite_flood(const resources& small, const resources& large,
   return x.tasks[index].started_ms >= 0;
 }
 
-/// Fails if the running tasks exceed the node's *size*, or share a GPU.
+/// Fails if the running tasks exceed the node's *size*, or a whole GPU.
 void check_node(const cluster& x, size_t node, const resources& size) {
   resources sum;
-  std::set<std::string> devices;
+  std::map<std::string, uint32_t> devices;
   for (auto& y : x.tasks)
     if (y.is_running && y.node == node) {
       sum += y.size;
-      devices.insert(y.has.devices.begin(), y.has.devices.end());
+      CAF_REQUIRE(y.has.devices.size() == (y.size.milli_gpus + 999) / 1'000);
+      for (auto& name : y.has.devices)
+        CAF_REQUIRE((devices[name] += std::min(y.size.milli_gpus, whole_gpu))
+                    <= whole_gpu);
     }
-  CAF_REQUIRE(size.covers(sum) && devices.size() == sum.gpus);
+  CAF_REQUIRE(size.covers(sum));
 }
 
 /// Returns the dispatcher's explanation for a waiting task of *size*. The
@@ -79,7 +83,7 @@ CAF_TEST(no node or cap is overbooked and each task that fits them starts) {
     const resources cap{1 + below(8), uint64_t{1'024} << below(4), below(3)};
     limits[1].set_max_slots(cap.slots);
     limits[1].set_max_ram_bytes(cap.ram_mib << 20);
-    limits[1].set_max_gpus(cap.gpus);
+    limits[1].set_max_gpus(cap.whole_gpus());
     limits[2].set_share(1 + below(9));
     x.demand_interval_ms = 1'000;
     x.set_limits(limits);
@@ -91,10 +95,13 @@ CAF_TEST(no node or cap is overbooked and each task that fits them starts) {
       resources size{below(2) == 0 ? 1 : 1 + below(8),
                      uint64_t{below(3)} * (256u << below(5)),
                      below(8) / 5 * below(3)};
+      if (size.milli_gpus == 0 && below(4) == 0)
+        size.milli_gpus = 125 * (1 + below(7));
       // Some tasks are about as short as the message delay, so that the
       // assignments of different shards collide.
       cluster::task next{size, 1 + below(i % 2 == 0 ? 40 : 3'000),
                          below(shards), 1 + below(3)};
+      next.owner = below(3);
       if (next.product == 1)
         next.shard = 0;
       x.after(below(10'000), [&x, next] { x.submit(next); });
@@ -242,4 +249,95 @@ CAF_TEST(sizes are rounded up by less than one percent) {
   constexpr auto above_1_gib = (uint64_t{1} << 30) + 1;
   CAF_CHECK(ram_to_book(0) == 0 && ram_to_book(above_1_gib) == 1'032);
   CAF_CHECK(ram_to_book_before_format_26(above_1_gib) == 1'152);
+}
+
+CAF_TEST(parts of GPUs are packed so that whole ones stay free) {
+  cluster x{{resources{8, 0, 1}, resources{8, 0, 4}}, 1, 1};
+  for (auto part : {750u, 500u, 250u, 250u, 250u}) {
+    x.submit({{1, 0, 0, part}, 60 * minute});
+    run_until(x, x.now_ms + 1'000);
+  }
+  auto large = x.submit({{1, 0, 3}, minute});
+  auto late = x.submit({{1, 0, 0, 250}, minute});
+  run_until(x, x.now_ms + 1'000);
+  CAF_CHECK(x.tasks[large].is_running && !x.tasks[late].is_running);
+  CAF_CHECK_EQUAL(wait_explanation({1, 0, 1}, {8, 16'384, 0, 750}),
+                  "it needs 1 GPU; no GPU is free");
+}
+
+CAF_TEST(a stream of parts does not keep a task from its whole GPU) {
+  for (auto has_limits : {false, true}) {
+    cluster x{{resources{16, 0, 2}}, 1, 1};
+    x.keep_alive(30 * minute);
+    auto submit_parts = [&](int n) {
+      for (auto i = 0; i < n; ++i) {
+        cluster::task part{{1, 0, 0, 250}, minute + int64_t{i % 7} * 9'000};
+        if (has_limits)
+          part.traits.limit = std::chrono::minutes{2};
+        x.submit(part);
+      }
+    };
+    submit_parts(8);
+    run_until(x, 1'000);
+    auto whole = x.submit({{1, 0, 1}, minute});
+    submit_parts(500);
+    run_until(x, 10 * minute);
+    CAF_CHECK(x.tasks[whole].started_ms >= 0);
+  }
+}
+
+CAF_TEST(the owners of a product take turns at equal priority) {
+  enum { on_worker, below_cap, in_pool, many_sizes };
+  for (auto limit : {on_worker, below_cap, in_pool, many_sizes}) {
+    cluster x{
+      {resources{limit == on_worker || limit == many_sizes ? 1u : 8u, 4'096}},
+      1,
+      1};
+    limits_by_product caps;
+    if (limit == below_cap)
+      caps[1].set_max_slots(1);
+    x.set_limits(caps);
+    x.keep_alive(15 * minute);
+    std::string order;
+    x.on_start = [&](auto& y) { order += static_cast<char>(y.owner); };
+    auto submit = [&](char owner, uint32_t n, int priority) {
+      for (uint32_t i = 0; i < n; ++i) {
+        cluster::task next{
+          {1, limit == many_sizes ? 100 + i : 0}, minute, 0, 1, priority};
+        next.owner = static_cast<uint32_t>(owner);
+        if (limit == in_pool)
+          next.pools = {{"db", 1}};
+        x.submit(next);
+      }
+    };
+    submit('a', 40, 0);
+    run_until(x, minute / 2);
+    submit('b', 3, 0);
+    submit('c', 2, 1);
+    submit('d', 1, -1);
+    run_until(x, 10 * minute - minute / 2);
+    // The first task of 'a' may already have its place.
+    CAF_CHECK(order == "accbababaa" || order == "accabababa");
+  }
+}
+
+CAF_TEST(small tasks of its owner do not use up the turns of a large task) {
+  for (auto is_capped : {false, true}) {
+    cluster x{{resources{is_capped ? 16u : 4u}}, 1, 1};
+    limits_by_product caps;
+    if (is_capped)
+      caps[1].set_max_slots(4);
+    x.set_limits(caps);
+    x.keep_alive(30 * minute);
+    size_t large = 0;
+    for (uint32_t i = 0; i < 1'000; ++i) {
+      cluster::task next{i == 10 ? 4u : 1u, int64_t{5 + i % 7} * 9'000};
+      next.owner = i % 2;
+      next.traits.limit = std::chrono::milliseconds{next.takes_ms + 1'000};
+      auto index = x.submit(next);
+      large = i == 10 ? index : large;
+    }
+    run_until(x, 10 * minute);
+    CAF_CHECK(x.tasks[large].started_ms >= 0);
+  }
 }

@@ -32,6 +32,7 @@ public:
     std::vector<pool_limit> pools{};
     task_traits traits{};
     uint32_t nodes = 1;
+    uint32_t owner = 0;
 
     /// For a later rank: the index of its gang.
     std::optional<size_t> gang{};
@@ -84,7 +85,8 @@ public:
     x.dispatch_from_ms = now_ms + 1'000;
     for (auto& [needs, task_class] : x.classes)
       x.leader->define_class(task_class, "exec", {}, std::get<0>(needs),
-                             std::get<1>(needs), std::get<2>(needs));
+                             std::get<1>(needs), std::get<2>(needs),
+                             std::get<3>(needs));
     for (auto& [pair, unused] : x.queue.waiting)
       x.leader->mark_ready(pair.first, pair.second);
     for (size_t i = 0; i < nodes_.size(); ++i)
@@ -95,7 +97,7 @@ public:
   void restart_node(size_t number) {
     auto& x = nodes_[number];
     std::vector<std::string> devices;
-    for (uint32_t i = 0; i < x.size.gpus; ++i)
+    for (uint32_t i = 0; i < x.size.whole_gpus(); ++i)
       devices.push_back(std::to_string(i));
     x.pool = std::make_unique<slot_pool>(x.size.slots, x.size.ram_mib, devices);
     for (size_t i = 0; i < tasks.size(); ++i)
@@ -177,8 +179,10 @@ private:
     /// The leader dispatches nothing before this time.
     int64_t dispatch_from_ms = 0;
     memory_queue queue;
-    /// The id of the task class for each size, list of pools and node count.
-    std::map<std::tuple<resources, std::vector<pool_limit>, uint32_t>, uint32_t>
+    /// The id of the task class for each size, list of pools, node count and
+    /// owner.
+    std::map<std::tuple<resources, std::vector<pool_limit>, uint32_t, uint32_t>,
+             uint32_t>
       classes;
   };
 
@@ -216,12 +220,14 @@ private:
     auto& to = shards_[x.shard];
     auto next = static_cast<uint32_t>(to.classes.size() + 1);
     auto task_class
-      = to.classes.try_emplace({x.size, x.pools, x.nodes}, next).first->second;
+      = to.classes.try_emplace({x.size, x.pools, x.nodes, x.owner}, next)
+          .first->second;
     queue_position at{x.priority, 1, index};
     if (x.traits != task_traits{})
       to.queue.traits[index] = x.traits;
     to.queue.waiting[{x.product, task_class}].insert(at);
-    to.leader->define_class(task_class, "exec", {}, x.size, x.pools, x.nodes);
+    to.leader->define_class(task_class, "exec", {}, x.size, x.pools, x.nodes,
+                            x.owner);
     to.leader->mark_ready(x.product, task_class, at);
     dispatch_soon(x.shard);
   }

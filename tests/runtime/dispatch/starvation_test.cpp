@@ -70,7 +70,7 @@ private:
              static_cast<int>(below(2))};
     if (below(3) > 0)
       out.size = {1 + below(node.slots), uint64_t{1'000} * below(5),
-                  below(node.gpus + 1)};
+                  below(node.whole_gpus() + 1)};
     for (auto* name : {"db", "licence"})
       if (below(3) == 0)
         out.pools.push_back({name, 1 + below(3)});
