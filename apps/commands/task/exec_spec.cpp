@@ -45,7 +45,8 @@ result<> set_product_key_and_name(const arguments& args,
     COPPICE_TRY(expect_utf8(std::string{"--"} + option, args.text(option)));
   spec.set_product(args.text("product"));
   spec.set_idempotency_key(args.text("key"));
-  spec.set_name(args.text("name"));
+  if (args.has("name"))
+    spec.set_name(args.text("name"));
   return ok();
 }
 
@@ -324,10 +325,13 @@ result<proto::SpecChange> spec_change(const arguments& args) {
   COPPICE_TRY(set_words(args, values, !args.text("script").empty()));
   for (auto* set : {set_product_key_and_name, set_start_time})
     COPPICE_TRY(set(args, values));
+  // In the range of a loop, GCC 16.2 destroys the temporaries of an operand
+  // that || skips.
+  auto has_start = args.has("in") || args.has("at");
   for (auto [key, is_given] : {std::pair{"command", args.separated},
                                {"script", args.has("script")},
                                {"name", args.has("name")},
-                               {"start", args.has("in") || args.has("at")},
+                               {"start", has_start},
                                {"max_failed", args.has("max-failed")}})
     if (is_given)
       out.add_options(key);
