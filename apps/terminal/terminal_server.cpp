@@ -168,8 +168,8 @@ private:
     sigset_t none;
     sigemptyset(&none);
     ::pthread_sigmask(SIG_SETMASK, &none, nullptr);
-    std::cerr << "coppice: " << slurm::exec_program(command_, {}).message
-              << '\n';
+    auto why = slurm::exec_program(command_, {});
+    std::cerr << "coppice: " << why.message << '\n';
     ::_exit(not_started_in_terminal);
   }
 

@@ -199,6 +199,9 @@ result<> add_rights(const command_rights& rights, const secret_list& wanted,
     if (rights.member != 0)
       to.mutable_limits()->set_processes(rights.member_processes);
     add("HOME", user->home.empty() ? to.working_folder() : user->home);
+    // A shell would leave what was typed among the task's files.
+    if (user->home.empty())
+      add("HISTFILE", "");
     add("USER", user->name);
     add("LOGNAME", user->name);
   }

@@ -149,8 +149,12 @@ exit_code terminal_user::leave(const std::string& id, int signal,
 
 exit_code terminal_user::conclude(const proto::Task& task) {
   // The user has seen how a command has ended by itself.
-  if (task.state() != proto::SUCCEEDED
-      && (phase_ != phase::ending || !task.error().code().starts_with("exit_")))
+  has_exited_
+    = task.state() == proto::SUCCEEDED
+      || (phase_ == phase::ending && task.error().code().starts_with("exit_"));
+  if (!has_exited_ && phase_ == phase::ending)
+    ctx_.err << '\n';
+  if (!has_exited_)
     ctx_.complain(task.id() + " has ended: "
                   + (task.cause().empty() ? reason_text(task) : task.cause()));
   return exit_code_of(task);

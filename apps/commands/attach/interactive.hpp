@@ -36,6 +36,11 @@ public:
   /// @returns The exit code, as `run --follow` has it.
   exit_code use(const std::string& id, interruption how);
 
+  /// Returns whether the job's command has ended by itself.
+  bool has_exited() const {
+    return has_exited_;
+  }
+
 private:
   using clock = std::chrono::steady_clock;
 
@@ -53,6 +58,7 @@ private:
   /// lost.
   clock::time_point contact_at_ = clock::now();
   enum class phase { waiting, lost, ending } phase_ = phase::waiting;
+  bool has_exited_ = false;
 };
 
 } // namespace coppice

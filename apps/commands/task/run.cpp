@@ -15,6 +15,7 @@
 #include "apps/commands/task/watch.hpp"
 #include "apps/render/json.hpp"
 #include "apps/render/render.hpp"
+#include "runtime/attach/attach_rules.hpp"
 #include "runtime/fill/item_fields.hpp"
 #include "runtime/flow/task_warnings.hpp"
 #include "runtime/os/wall_clock.hpp"
@@ -91,14 +92,31 @@ struct followed_task {
   bool has_succeeded = false;
 };
 
+/// A shell has the status of its last command, which says nothing about the
+/// files.
+void fetch_from_failed_session(context& ctx, const run_command_options& what,
+                               const std::string& id, int64_t began_ms) {
+  auto& exec = what.spec.exec();
+  if (std::ranges::equal(exec.argv(), default_shell))
+    for (auto& pattern : exec.files().outputs())
+      get_outputs(ctx, {id, pattern, ".", what.quiet, false, began_ms, 0});
+  else if (!exec.files().outputs().empty())
+    ctx.complain("the command has failed; for its files: coppice get " + id
+                 + " --attempt last");
+}
+
 followed_task follow_in_terminal(context& ctx,
                                  const run_command_options& what) {
+  auto began_ms = wall_clock_ms();
   terminal_user user{ctx};
   auto submitted = submit_run(ctx, what);
   if (!submitted)
     return {};
-  auto code = user.use(submitted.value().id(), terminal_user::cancel_waiting);
-  return {code, submitted.value().id(), code == exit_code::success};
+  auto& id = submitted.value().id();
+  auto code = user.use(id, terminal_user::cancel_waiting);
+  if (code != exit_code::success && user.has_exited())
+    fetch_from_failed_session(ctx, what, id, began_ms);
+  return {code, id, code == exit_code::success};
 }
 
 followed_task follow_to_end(context& ctx, run_command_options what) {
@@ -208,8 +226,7 @@ Watching:   -w, --wait            show progress until the task has ended
             -f, --follow          print its output, and exit with its status
             -it                   open a shell, or COMMAND, in this terminal
 
-Example: coppice run -f --input data.txt --output sorted.txt -- \
-           sort -o sorted.txt data.txt
+Example: coppice run -f --input in --output out -- sort -o out in
 
 'coppice run --help-all' shows all options, and the exit codes.
 )";

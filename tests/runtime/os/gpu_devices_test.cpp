@@ -58,6 +58,7 @@ CAF_TEST(a command gets the variables of one vendor) {
       out += y.name().substr(0, 1) + '=' + y.value() + ' ';
     return out + std::to_string(x.unset_size());
   };
+  setenv("CUDA_VISIBLE_DEVICES", "4,5,6", 1);
   CAF_CHECK(shown({"4", "6"}, false) == "C=4,6 C=FASTEST_FIRST 2");
   CAF_CHECK(shown({"4", "6"}, true) == "R=4,6 H=0,1 1");
   CAF_CHECK(shown({}, false) == "C= R= H= 0");
