@@ -35,6 +35,19 @@ std::string why_result_is_missing(const table_view& view,
   return {};
 }
 
+/// For a run, returns the reason of its first rejected job.
+std::string reason_of_rejection(const table_view& view, const task_id& id,
+                                const proto::TaskRow& row) {
+  auto jobs = row.job().flow() ? parts_of(id, row) : id_range{};
+  auto own = last_decision_on(row);
+  for (uint32_t i = 0;
+       own.kind() != proto::TaskAction::REJECTED && i < jobs.count; ++i)
+    if (auto job = get_task(view, jobs.at(i));
+        job && job->reason() == proto::REJECTED)
+      return reason_of_rejection(view, jobs.at(i), *job);
+  return own.what();
+}
+
 } // namespace
 
 job_end_reader end_reader(const table_view& view, const id_range& jobs) {
@@ -49,7 +62,7 @@ job_end_reader end_reader(const table_view& view, const id_range& jobs) {
     job_end out{.state = row->state(), .id = to_string(id)};
     out.is_rejected = row->reason() == proto::REJECTED;
     if (out.is_rejected)
-      out.result = last_decision_on(*row).what();
+      out.result = reason_of_rejection(view, id, *row);
     if (row->has_job() && !row->job().flow())
       out.read_split = [&view, id] {
         return spec_reader{}.read(view, id).value_or(proto::TaskSpec{}).split();

@@ -155,7 +155,7 @@ std::string joined_notes(const std::string& x, const std::string& y) {
 std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
   if (!x.cause().empty())
     return x.cause();
-  if (x.has_error())
+  if (x.has_error() && !x.has_approval())
     return render_error(x.error());
   if (x.state() == proto::SUCCEEDED)
     return joined_notes(

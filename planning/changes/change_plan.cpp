@@ -19,6 +19,7 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/duration.hpp"
+#include "storage/query/approvals.hpp"
 #include "storage/query/late_pieces.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
@@ -156,6 +157,9 @@ public:
       return after;
     if (!x.has_spec)
       apply_change(own = request.change(), after.value());
+    if (std::ranges::any_of(changed_options(own, x.spec, after.value()),
+                            changes_reuse_key))
+      COPPICE_TRY(check_open_to_changes(view_, x.id, x.row));
     auto what = describe_change(own, x.spec, after.value());
     auto& item = add_item(x);
     if (what.empty() && x.has_spec)

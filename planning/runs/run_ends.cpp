@@ -48,6 +48,8 @@ std::string render_end(const proto::RunEnd& x, std::string_view prefix,
                     + of);
     add("cause", x.cause().text());
     add("logs", x.cause().path());
+  } else if (x.state() == proto::CANCELLED) {
+    add("cause", x.cause().text());
   }
   if (x.is_alert())
     add("alert", "true");

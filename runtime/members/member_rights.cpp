@@ -369,7 +369,12 @@ result<> check_task_access(const proto::PersonRow& caller,
     if (std::ranges::contains(x.approval().approvers(), caller.name())
         || (!x.paused() && std::ranges::any_of(x.actions(), has_decided)))
       return ok();
-    need = named_objects::to_stop;
+    auto okay = check_task_access(caller, named_objects::to_stop, x, owner);
+    if (!okay && (x.has_jobs() || !x.parent().empty()))
+      return error{okay.error().code,
+                   okay.error().message
+                     + ", or to a job that waits for their approval"};
+    return okay;
   }
   auto is_start_by_caller = [&](auto& y) {
     return y.kind() == proto::TaskAction::STARTED && y.by() == caller.name();

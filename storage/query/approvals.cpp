@@ -4,8 +4,10 @@
 #include "storage/query/approvals.hpp"
 
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/task/task_state.hpp"
 #include "runtime/text/strings.hpp"
 #include "storage/rows/approval_rows.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -26,6 +28,14 @@ std::vector<task_id> all_approvals(const table_view& view) {
 
 std::string name_of_job(const table_view& view, const task_id& id) {
   return peek_name(get_spec(view, id).value_or(""));
+}
+
+/// Returns RUN/JOB, or RUN/JOB/JOB for a job of a nested run.
+std::string path_of_job(const table_view& view, const task_id& id) {
+  auto row = get_task(view, id);
+  return row && row->in_run()
+           ? path_of_job(view, job_of(id, *row)) + '/' + name_of_job(view, id)
+           : to_string(id);
 }
 
 void add_unapproved(const table_view& view, const id_range& jobs,
@@ -88,18 +98,18 @@ void note_approvals(const table_view& view, proto::CountsReply& out) {
       = get_product(view, number).value_or(proto::ProductRow{}).name();
     for (auto& id : ids | std::views::take(max_named_approvals)) {
       auto row = get_task(view, id).value_or(proto::TaskRow{});
-      auto run = job_of(id, row);
-      auto path = to_string(run) + '/' + name_of_job(view, id);
+      auto path = path_of_job(view, id);
       auto& x = *out.add_concerns();
       x.set_weight(proto::Concern::NOTICE);
       x.set_since_ms(row.changed_ms() + row.changed_shift_ms());
-      x.set_text(path + " of " + product + '/' + name_of_job(view, run)
+      x.set_text(path + " of " + product + '/'
+                 + name_of_job(view, outermost_of(view, id))
                  + " waits for approval"
                  + (row.approval().approvers().empty()
                       ? ""
                       : " by " + join(row.approval().approvers(), " or ")));
       x.set_hint("coppice approve " + path);
-      x.set_about("/v1/tasks/" + to_string(run));
+      x.set_about("/v1/tasks/" + to_string(job_of(id, row)));
       x.set_product(product);
     }
     if (ids.size() > max_named_approvals)
@@ -117,6 +127,21 @@ std::vector<task_id> find_overdue_approvals(const table_view& view,
     return !row || !is_approval_overdue(*row, state_ms);
   });
   return out;
+}
+
+result<> check_open_to_changes(const table_view& view, task_id id,
+                               proto::TaskRow row) {
+  while (row.approval().approvers().empty() || awaits_approval(row)
+         || row.reason() == proto::AFTER_OTHERS || has_ended(row.state())) {
+    auto parent = get_parent(view, id, row);
+    if (!parent)
+      return ok();
+    id = job_of(id, row);
+    row = std::move(*parent);
+  }
+  return error{ec::conflict, path_of_job(view, id)
+                               + " has been approved as it is; cancel it "
+                                 "first, and its retry asks again"};
 }
 
 result<> check_approvers(const table_view& view, const proto::Request& x) {

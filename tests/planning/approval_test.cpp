@@ -3,6 +3,8 @@
 
 #define CAF_SUITE approval_test
 
+#include "planning/changes/change_plan.hpp"
+#include "runtime/spec/spec_change.hpp"
 #include "storage/query/approvals.hpp"
 #include "storage/query/task_query.hpp"
 #include "tests/planning/run_fixture.hpp"
@@ -86,12 +88,29 @@ CAF_TEST(a rejection reaches later jobs and is no failure) {
   auto id = start(definition);
   CAF_CHECK_EQUAL(give(job(id, 0), rejected), "");
   CAF_CHECK(state(job(id, 1)) == proto::SKIPPED && notices() == 0);
-  CAF_CHECK_EQUAL(spec_of(job(id, 2)).text(), "too few reads");
+  CAF_CHECK(spec_of(job(id, 2)).text() == "too few reads");
   work(job(id, 2), proto::SUCCEEDED);
   CAF_CHECK(state(id) == proto::CANCELLED && aut.row(id).attempt() == 1);
   CAF_CHECK(shown(id).cause().ends_with("ann rejected it: too few reads"));
   retry(id, {}, proto::AND_BEHIND);
   CAF_CHECK_EQUAL(notices(), 1);
+}
+
+CAF_TEST(what is approved cannot be changed into other work) {
+  auto id = start(definition);
+  auto may_change = [&](const char* json) {
+    proto::ChangeRequest x;
+    x.set_id(shown(job(id, 0)).id());
+    *x.mutable_change() = read_change(json).value();
+    return aut.read([&](const table_view& view) {
+      return plan_change(view, x, {limits.max_payload_bytes, aut.now_ms})
+        .has_value();
+    });
+  };
+  CAF_CHECK(may_change(R"({"labels": ["a=b"]})"));
+  give(job(id, 0), approved);
+  CAF_CHECK(!may_change(R"({"labels": ["a=b"]})"));
+  CAF_CHECK(may_change(R"({"priority": 3})"));
 }
 
 CAF_TEST(a job times out if nobody decides) {

@@ -46,7 +46,7 @@ struct fixture : stored_data {
       prints({"flow", "start", "shop/single", "--key", "first"}, "4.1.1\n"));
     CAF_CHECK(prints({"task", "4.1.4", "--json"}, R"("queued":true)"));
     for (const std::string id : {"4.1.1", "4.1.4"}) {
-      CAF_CHECK(prints_soon({"flow", "status", id}, "resume"));
+      CAF_CHECK(prints_soon({"flow", "status", id}, "waits for approval"));
       CAF_CHECK(succeeds({"resume", id + "/gate"}));
       CAF_CHECK(has_result(id, "year 2027"));
     }

@@ -56,6 +56,8 @@ constexpr route_row route_rows[] = {
   {"POST", "/v1/tasks/TASK/retry", op, reach::own},
   {"POST", "/v1/tasks/TASK/pause", op, reach::own},
   {"POST", "/v1/tasks/TASK/resume", op, reach::own},
+  {"POST", "/v1/tasks/TASK/approve", op, reach::own},
+  {"POST", "/v1/tasks/TASK/reject", op, reach::own},
   {"POST", "/v1/tasks/TASK/change", op, reach::own, R"({"priority": 1})"},
   {"POST", "/v1/tasks/cancel", op, reach::own, R"({"ids": ["TASK"]})"},
   {"POST", "/v1/tasks/retry", op, reach::own, R"({"ids": ["TASK"]})"},
