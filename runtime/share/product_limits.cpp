@@ -53,6 +53,9 @@ result<> check_limits(const proto::ProductLimits& x) {
         {x.has_max_timeout_ms(), x.max_timeout_ms()}})
     if (is_set && (ms < min_history.count() || ms > max_history.count()))
       return error{ec::invalid_argument, "a time limit is 1s to 3650d"};
+  if (x.has_max_timeout_ms() && x.default_timeout_ms() > x.max_timeout_ms())
+    return error{ec::invalid_argument,
+                 "the default time limit is longer than the maximum"};
   if (x.has_default_ram_bytes()
       && (x.default_ram_bytes() < min_task_ram_bytes
           || x.default_ram_bytes() > max_task_ram_bytes))

@@ -65,6 +65,12 @@ result<> check_max_timeout(const proto::TaskSpec& x, int64_t max_ms) {
   auto is_within = [max](auto& limit) {
     return to_milliseconds(limit).count() > 0 && to_milliseconds(limit) <= max;
   };
+  for (auto& job : x.flow().flow().jobs())
+    if (auto& own = job.task().timeouts();
+        own.has_total() || to_milliseconds(own.attempt()).count() > 0)
+      if (auto okay = check_max_timeout(job.task(), max_ms); !okay)
+        return error{okay.error().code,
+                     "job " + job.name() + ": " + okay.error().message};
   if (max_ms == 0 || !holds_resources(x) || is_within(x.timeouts().total())
       || is_within(x.timeouts().attempt()))
     return ok();

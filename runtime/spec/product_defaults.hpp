@@ -27,7 +27,7 @@ proto::TaskSpec product_defaults_for(const proto::TaskSpec& x,
 void clear_product_defaults(proto::TaskSpec& x);
 
 /// Refuses a task of which an attempt may run for longer than *max_ms*, unless
-/// that is 0.
+/// that is 0. For a run, checks the jobs that have their own limits.
 result<> check_max_timeout(const proto::TaskSpec& x, int64_t max_ms);
 
 } // namespace coppice

@@ -8,8 +8,8 @@ import csv
 import json
 import os
 import re
-import shutil
 import signal
+import subprocess
 
 from harness import side_by_side
 from harness.clocked_cluster import eventually
@@ -72,6 +72,11 @@ def shell(*place):
         x.ask("cancel", "hung")
         t.shows("code=143")
         assert not os.path.exists(f"/proc/{pid}")
+        t.type(f"{x.binary} run -it --output kept; echo code=$?")
+        eventually(lambda: "ACCESSED" in (y := x.run("task", "--json", "shell").stdout) and "endedMs" not in y,
+                   "the shell opens", pause=0.1)
+        t.type("echo work >kept; exit 5", "code=5")
+        assert (x.work / "kept").read_text() == "work\n"
         x.refuses("needs a terminal", "run", "-it")
         alone = x.run("terminal", "serve", x.folder, 1, "true")
         assert alone.returncode == 129 and "nobody has been in the terminal" in alone.stderr, alone
@@ -91,7 +96,8 @@ def member(*place):
     if os.stat("/").st_uid != 0 or os.geteuid() != 0:
         return
     place[1].parent.chmod(0o755)
-    binary = shutil.copy(place[0], place[1].parent)  # Where all users can run it.
+    binary = place[1].parent / "coppice"  # Where all users can run it.
+    subprocess.run(["cp", place[0], binary], check=True)  # Children of other threads would inherit an open file.
     with SecureCluster(binary, *place[1:], "abc", node_roles="manager", raft_election_timeout="500ms") as x:
         x.add_worker("n1", {"worker.user": "nobody", "worker.gpus": "0"})
         x.found()
@@ -123,6 +129,9 @@ def limits(*place):
         x.ask("product", "set", "default", "--max-gpus=1", "--default-timeout=1h", "--max-timeout=2h",
               "--default-ram=64M")
         x.refuses("at most 2h", "run", "--timeout=3h", "--", "true")
+        (x.work / "slow.toml").write_text('flow = "default/slow"\njobs.late = { command = "true", timeout = "3h" }')
+        x.ask("apply", x.work / "slow.toml")
+        x.refuses("job late: the tasks of this product", "flow", "start", "default/slow")
         parts = [x.ask("run", "--gpus=0.5", "--", "sh", "-c", "printenv CUDA_VISIBLE_DEVICES; sleep 600").strip()
                  for _ in range(3)]
         assert [eventually(lambda: x.run("logs", y).stdout, "its output", pause=0.1) for y in parts[:2]] == ["0\n"] * 2
