@@ -24,7 +24,7 @@ constexpr auto usage = R"(usage: job_replay LOG.swf [OPTION NUMBER]...
   --shards    the products are divided among them (default: 1)
   --margin    seconds that are added to each time limit (default: 0)
   --limits    0 hides the time limits from Coppice (default: 1)
-  --owners    0 gives all jobs the same owner (default: 1)
+  --owners    1 makes the log's users the owners (default: 0)
   --seed      for the delays of messages (default: 1)
 )";
 
@@ -33,7 +33,7 @@ using settings = std::map<std::string, uint32_t>;
 std::optional<settings> read_settings(int argc, char** argv) {
   settings out{{"--workers", 4}, {"--load", 85},  {"--products", 1},
                {"--shards", 1},  {"--margin", 0}, {"--limits", 1},
-               {"--owners", 1},  {"--seed", 1}};
+               {"--owners", 0},  {"--seed", 1}};
   if (argc % 2 != 0)
     return std::nullopt;
   for (auto i = 2; i < argc; i += 2) {

@@ -249,6 +249,10 @@ void drill_full_cluster(drill& x) {
            "more work was preempted than necessary");
 }
 
+size_t tasks_of_colleague(const drill& x) {
+  return 4 * x.all.worker_count();
+}
+
 /// Starts the command while a colleague has many tasks in the same product.
 void start_beside_colleague(drill& x) {
   proto::TaskSpec other;
@@ -257,7 +261,7 @@ void start_beside_colleague(drill& x) {
   other.set_weight(slots_of_worker);
   program_plan{x.user.number, 30, 0}.write_to(*other.mutable_exec());
   x.user.limits.add(never);
-  for (size_t i = 0; i < 6 * x.all.worker_count(); ++i) {
+  for (size_t i = 0; i < tasks_of_colleague(x); ++i) {
     other.set_idempotency_key(std::to_string(i));
     x.submit(other, "colleague@laptop");
   }
@@ -273,6 +277,15 @@ void drill_wrong_output(drill& x) {
   start_beside_colleague(x);
   x.expect(x.await_end().error().code() == "missing_output", 1,
            "the output is not reported as missing");
+  // A gang takes over its folders only if the same nodes are free.
+  x.await(
+    [&] {
+      return x.user.executions.size() == tasks_of_colleague(x) + x.ranks()
+             && std::ranges::none_of(x.user.executions, [](auto& y) {
+                  return y.ended_at > now() - 2s;
+                });
+    },
+    60s, 29, "the tasks of the colleague do not end");
   proto::Request request;
   request.mutable_change()->set_id(x.user.id);
   request.mutable_change()->set_key("drill");
