@@ -6,6 +6,8 @@ import { html, useState } from '../base.js';
 import { may, mayStop, myName } from '../api.js';
 import { Action } from '../parts.js';
 
+/** @typedef {import('../words.js').Json} Json */
+
 /** @param {{job: Json, owner: Json, done?: () => void}} props *owner* is the job itself, or its run. */
 export function Approval({ job, owner, done }) {
   const [reason, setReason] = useState('');

@@ -5,7 +5,9 @@
 import { html, useRef, useState } from '../base.js';
 import { ask, askTasks, mayRunCode, usePolled } from '../api.js';
 import { Action, Cause, Empty, Mark, Rerun, Section, State, Title, Trouble, When, look } from '../parts.js';
-import { count, date, day, durationOf, hasEnded, hasFailed, minute, ownTime, parametersOf, plural, shownState, stateWord, took } from '../words.js';
+import {
+  count, date, day, durationOf, hasEnded, hasFailed, minute, ownTime, parametersOf, plural, shownState, stateWord, took,
+} from '../words.js';
 import { Schedule } from './triggers.js';
 
 /** @typedef {import('../words.js').Json} Json */

@@ -28,7 +28,8 @@ function summaryOf(nodes) {
 
 /** @param {import('../words.js').Json} x The resources of a worker. */
 const describeResources = (x) => `Memory of tasks: ${bytes(x.usedRamBytes)} used, ${bytes(x.promisedRamBytes)} promised`
-  + ` of ${bytes(x.ramBytes)}.${x.gpus ? ` GPUs: ${gpus(x.promisedGpus, x.promisedMilliGpus)} promised of ${x.gpus}.` : ''}`;
+  + ` of ${bytes(x.ramBytes)}.`
+  + (x.gpus ? ` GPUs: ${gpus(x.promisedGpus, x.promisedMilliGpus)} promised of ${x.gpus}.` : '');
 
 /** @param {import('../words.js').Json} x The resources of a worker. */
 const describeLoad = (x) => `The machine has a load of ${processors(x.load)} on ${plural(x.processors, 'processor')}.`

@@ -250,7 +250,7 @@ void drill_full_cluster(drill& x) {
 }
 
 size_t tasks_of_colleague(const drill& x) {
-  return 4 * x.all.worker_count();
+  return size_t{4} * x.all.worker_count();
 }
 
 /// Starts the command while a colleague has many tasks in the same product.
@@ -267,7 +267,7 @@ void start_beside_colleague(drill& x) {
   }
   auto before = x.user.executions.size();
   x.start(29);
-  x.expect(x.processes().front()->number <= before + 2 * x.all.worker_count(),
+  x.expect(x.processes().front()->number <= before + tasks_of_colleague(x) / 2,
            29, "the tasks of a colleague have held up the command");
 }
 

@@ -170,7 +170,8 @@ def snakemake(*place):
         assert x.shell(f"sacct -j {job} -n -X -o nodelist%-256") == "n1"
         x.shell(f"sacct -j {job}.0 --format=Reason --noheader")
         # The plugin guesses the account with this call, and runs it without a shell.
-        assert x.shell("sacct -nu \"$(id -un)\" -o Account%256 '|' tail -1", check=False).stdout.split() in ([], ["lab"])
+        guess = x.shell("sacct -nu \"$(id -un)\" -o Account%256 '|' tail -1", check=False)
+        assert guess.stdout.split() in ([], ["lab"])
         held = x.shell(f"{submit} --hold --wrap=true")
         x.shell(f"scancel {held} --clusters=all")
         x.await_state(held, "CANCELLED by " + str(os.getuid()))

@@ -304,7 +304,7 @@ CAF_TEST(the owners of a product take turns at equal priority) {
       for (uint32_t i = 0; i < n; ++i) {
         cluster::task next{
           {1, limit == many_sizes ? 100 + i : 0}, minute, 0, 1, priority};
-        next.owner = static_cast<uint32_t>(owner);
+        next.owner = static_cast<unsigned char>(owner);
         if (limit == in_pool)
           next.pools = {{"db", 1}};
         x.submit(next);
