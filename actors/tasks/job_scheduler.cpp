@@ -318,8 +318,13 @@ void job_scheduler_state::add_assignment(const table_view& view,
     = specs.describe_assignment(view, {pick.id, attempt}, lease, *assignment);
   if (!spec)
     return; // The view failed; the lease will expire.
-  if (spec->has_exec())
-    assignment->set_owner(get_owner(view, pick.id));
+  if (auto row = spec->has_exec() ? get_task(view, pick.id) : std::nullopt) {
+    assignment->set_owner(row->owner());
+    assignment->set_may_report_late(
+      is_piece(*row) && !row->has_work() && !row->pooled()
+      && spec->retry().retry_on() != proto::RETRY_NEVER
+      && queue.has_own_waiting() && !queue.shares().is_capped(pick.id.product));
+  }
   assignment->set_takes_undeclared(spec->has_exec()
                                    && get_format(view) >= safe_defaults_format);
   assignment->set_fills_gap(pick.fills_gap);

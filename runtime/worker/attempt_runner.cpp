@@ -78,6 +78,8 @@ void attempt_runner::assign(worker_step& step, const proto::Assignment& what) {
   x.may_regenerate = what.may_regenerate();
   x.fills_gap = what.fills_gap();
   x.takes_undeclared = what.takes_undeclared();
+  if (what.may_report_late())
+    table_.allow_late_reports(key);
   if (what.has_rank())
     x.rank = rank_state_of(what.rank());
   x.reusable_from

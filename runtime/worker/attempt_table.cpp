@@ -24,6 +24,10 @@ attempt_table::verdict attempt_table::admit(const attempt_key& key) {
                                             : verdict::admitted;
 }
 
+void attempt_table::allow_late_reports(const attempt_key& key) {
+  running_.at(key).may_report_late = true;
+}
+
 void attempt_table::started(const attempt_key& key, int64_t started_ms,
                             int64_t resumed_bytes) {
   auto i = running_.find(key);
@@ -32,7 +36,7 @@ void attempt_table::started(const attempt_key& key, int64_t started_ms,
   auto& x = i->second;
   x.started_ms = started_ms;
   x.resumed_bytes = resumed_bytes;
-  if (!x.fresh) {
+  if (!x.fresh && !x.may_report_late) {
     x.fresh = true;
     ++urgent_starts_;
   }
@@ -141,6 +145,7 @@ bool attempt_table::finish(const attempt_key& key,
   if (!x.checkpoint_refused.empty())
     item.set_checkpoint_refused(std::move(x.checkpoint_refused));
   urgent_starts_ -= x.fresh ? 1 : 0;
+  late_ends_ += x.may_report_late && item.outcome() == proto::SUCCEEDED ? 1 : 0;
   running_.erase(i);
   add_finished(key, std::move(item));
   return true;
@@ -170,6 +175,7 @@ bool attempt_table::stop_early(const attempt_key& key, proto::Reason reason) {
 bool attempt_table::fill(proto::Report& x) {
   // Otherwise the answer to one report would drop the results of another.
   COPPICE_ASSERT(in_flight_.empty() || in_flight_.back().first != x.number());
+  late_ends_ = 0;
   report_batch batch{x};
   fill_attempts(batch);
   in_flight_.emplace_back(x.number(), fill_finishes(batch));
@@ -194,6 +200,7 @@ void attempt_table::connection_lost() {
   due_.clear();
   changed_.clear();
   urgent_starts_ = 0;
+  late_ends_ = 0;
   for (auto& [key, item] : finished_)
     due_.push_back(key);
   // Equal tables send equal reports, whatever the order of the hash table.

@@ -7,6 +7,7 @@
 #include "runtime/lease/report_batch.hpp"
 #include "runtime/task/attempt_ref.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -46,10 +47,16 @@ public:
   /// message that assigns them may still arrive.
   static constexpr size_t max_refused = 65'536;
 
+  static constexpr size_t max_late_ends = 32;
+
   // -- modifiers --------------------------------------------------------------
 
   /// Judges an assignment, and holds the attempt if it is new.
   verdict admit(const attempt_key& key);
+
+  /// Makes the start and the success of *key* not `urgent` while other attempts
+  /// run, so that a sweep of short commands needs few reports and commits.
+  void allow_late_reports(const attempt_key& key);
 
   /// Records that the code of *key* started at Unix time *started_ms*.
   /// @param resumed_bytes See `Attempt`.
@@ -144,7 +151,9 @@ public:
   /// Returns whether there is news that should not wait for the next
   /// keep-alive: a start or an end.
   bool urgent() const {
-    return urgent_starts_ > 0 || !due_.empty();
+    return urgent_starts_ > 0
+           || due_.size()
+                > (running_.empty() ? 0 : std::min(late_ends_, max_late_ends));
   }
 
   /// Returns whether there is any news.
@@ -191,6 +200,7 @@ private:
     bool changed = false;
     /// Whether its start or its *rank* must still be reported.
     bool fresh = false;
+    bool may_report_late = false;
   };
 
   /// Keys in order of arrival; the oldest ones are dropped.
@@ -227,6 +237,9 @@ private:
   // -- member variables -------------------------------------------------------
 
   std::unordered_map<attempt_key, running_attempt> running_;
+
+  /// Number of the entries in `due_` that are not urgent.
+  size_t late_ends_ = 0;
 
   std::unordered_map<attempt_key, proto::FinishCommand::Item> finished_;
 

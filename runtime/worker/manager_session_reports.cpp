@@ -43,7 +43,7 @@ void manager_session::send_periodic(worker_step& step) {
   auto interval = keepalive_interval();
   if (step.now - reported_at_ >= (link_.is_idle ? quiet_interval : interval)
       || (runner_.table().news() && may_send_report())
-      || link_.has_unsent_logs != (step.unsent_logs > 0))
+      || (holds_nothing() && link_.has_unsent_logs != (step.unsent_logs > 0)))
     send_report(step);
   auto has_expired = link_.pulls.expire(step.now);
   if (has_expired)

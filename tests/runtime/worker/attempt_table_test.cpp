@@ -262,4 +262,32 @@ CAF_TEST(every finish is acknowledged once whatever gets lost) {
   }
 }
 
+CAF_TEST(a success that may be reported late waits while other attempts run) {
+  constexpr auto most = attempt_table::max_late_ends;
+  for (uint64_t i = 0; i < most + 4; ++i) {
+    aut.admit(key(i));
+    aut.allow_late_reports(key(i));
+    aut.started(key(i), 5);
+  }
+  for (uint64_t i = 0; i < most; ++i)
+    aut.finish(key(i), done());
+  CAF_CHECK(aut.news());
+  CAF_CHECK(!aut.urgent());
+  aut.finish(key(most), done());
+  CAF_CHECK(aut.urgent());
+  report();
+  CAF_CHECK(!aut.urgent());
+  CAF_MESSAGE("a failure is urgent");
+  auto failure = done();
+  failure.set_outcome(proto::FAILED);
+  aut.finish(key(most + 1), failure);
+  CAF_CHECK(aut.urgent());
+  report();
+  CAF_MESSAGE("and so is the end of the last attempt");
+  aut.finish(key(most + 2), done());
+  CAF_CHECK(!aut.urgent());
+  aut.finish(key(most + 3), done());
+  CAF_CHECK(aut.urgent());
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
