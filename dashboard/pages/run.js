@@ -120,7 +120,7 @@ function Story({ run, jobs, failed, way, endMs, children }) {
   const ended = jobs.filter((x) => hasEnded(x.state)).length;
   const person = jobs.find((x) => x.person);
   const holds = jobs.find((x) => way.has(x.name) && x.state === 'RUNNING') ?? jobs.find((x) => x.state === 'RUNNING');
-  let text = `The run has ${stateWord(run.state)}`;
+  let text = `The run ${run.state === 'CANCELLED' ? 'was' : 'has'} ${stateWord(run.state)}`;
   if (run.paused) text = 'It is paused';
   else if (run.queued) text = 'It has not begun: it waits for other runs of its flow or trigger';
   else if (run.reason === 'TOO_LATE') text = 'No job started within the time that its trigger allows';

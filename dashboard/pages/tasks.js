@@ -59,7 +59,9 @@ function useTasks(filter, round) {
       if (!ids.length || document.hidden) return;
       const { tasks = [] } = await ask(`v1/tasks?${ids.join('&')}`).catch(() => ({}));
       const news = new Map(tasks.map((x) => [x.id, x]));
-      set((old) => ({ ...old, rows: old.rows.map((x) => news.get(x.id) ?? x) }));
+      // Only a list has the parameters.
+      const renew = (x) => (news.has(x.id) ? { ...news.get(x.id), parameters: x.parameters } : x);
+      set((old) => ({ ...old, rows: old.rows.map(renew) }));
     }, 1000);
     return () => clearInterval(timer);
   }, [filter, round]);

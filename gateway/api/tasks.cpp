@@ -115,6 +115,7 @@ result<proto::Request> ask_tasks(const call& x) {
     COPPICE_TRY(check_task_name(value));
     request.mutable_get()->add_ids(value);
   }
+  request.set_wants_waits(true);
   return request;
 }
 
