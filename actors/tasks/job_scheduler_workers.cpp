@@ -10,6 +10,11 @@ namespace coppice {
 
 void job_scheduler_state::on_pull(proto::Pull& x, worker_actor& from) {
   worker_key key{x.node(), x.incarnation()};
+  // A worker repeats its kinds and labels once it gets no more assignments.
+  if (auto known = workers.find(key);
+      x.seen() > 0 && x.kinds().empty()
+      && (known == workers.end() || known->second.connection != x.connection()))
+    return;
   auto [i, added] = workers.try_emplace(key);
   auto& w = i->second;
   if (!added && w.connection != x.connection()) {

@@ -176,6 +176,12 @@ void manager_session::update_pull(worker_step& step, bool with_details) {
 
 void manager_session::send_pull(worker_step& step, bool is_last) {
   auto x = options_.pull;
+  // A leader that assigns tasks knows these, and they are most of a pull.
+  if (link_.last_assignments > 0
+      && link_.pulls.is(pull_schedule::mode::active)) {
+    x.clear_kinds();
+    x.clear_labels();
+  }
   // Read the reservations before the offer: a reservation ends only after its
   // task has taken the slots.
   auto reserved = runner_.reservations();
