@@ -132,6 +132,7 @@ void manager_session::on_assignments(worker_step& step,
                      "the assignment arrived too late");
   } else {
     link_.last_assignments = x.number();
+    auto was_active = link_.pulls.is(pull_schedule::mode::active);
     link_.pulls.activate(step.now);
     runner_.set_active(true);
     record_shards(step, x.shards());
@@ -140,6 +141,8 @@ void manager_session::on_assignments(worker_step& step,
     if (x.has_savings())
       runner_.reserve(step,
                       read_reservations(x.savings().items(), step.now_ms()));
+    else if (was_active)
+      subtract_from_offer(x);
   }
   link_.is_idle &= x.items().empty();
   if (is_connected() && !runner_.awaiting_lease().empty())

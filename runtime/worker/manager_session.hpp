@@ -119,11 +119,17 @@ public:
 private:
   // -- member types -----------------------------------------------------------
 
-  /// The values whose change triggers a new pull: the offered slots, the
-  /// reservations and their starts, whether other shards are offered the same
-  /// slots, and the number of the last assignments.
-  using pull_state
-    = std::tuple<slot_offer, std::vector<saving>, uint64_t, bool, uint64_t>;
+  /// The values whose change triggers a new pull, as the leader knows them.
+  struct pull_state {
+    slot_offer slots;
+    std::vector<saving> reservations;
+    uint64_t moved_starts = 0;
+    /// Whether other shards are offered the same slots.
+    bool is_shared = false;
+    uint64_t last_assignments = 0;
+
+    bool operator==(const pull_state&) const = default;
+  };
 
   /// The values whose change triggers a pull only once per keep-alive interval:
   /// the number of starts, and the products that wait for the store.
@@ -197,6 +203,10 @@ private:
   void update_pull(worker_step& step, bool with_details = false);
 
   bool is_pull_outdated(const worker_step& step) const;
+
+  /// Subtracts the tasks of *x* from the last offer, as the leader has done, so
+  /// that they need no pull.
+  void subtract_from_offer(const proto::Assignments& x);
 
   std::chrono::milliseconds keepalive_interval() const;
 

@@ -4,6 +4,7 @@
 // When a worker sends reports, keep-alives and pulls.
 
 #include "runtime/dispatch/offer_messages.hpp"
+#include "runtime/spec/task_resources.hpp"
 #include "runtime/worker/manager_session.hpp"
 
 #include <algorithm>
@@ -207,6 +208,25 @@ void manager_session::send_pull(worker_step& step, bool is_last) {
                           reserved.moved_starts, reserved.is_shared, x.seen());
   pulled_at_ = step.now;
   step.add(worker_actions::send_pull{std::move(x)});
+}
+
+void manager_session::subtract_from_offer(const proto::Assignments& x) {
+  // Assignments without tasks ask for a pull, and reservations need to know
+  // the time limits.
+  auto& last = link_.last_pull;
+  if (x.items().empty() || !last || last->last_assignments + 1 != x.number()
+      || !last->reservations.empty()
+      || link_.running_version != runner_.running_version())
+    return;
+  auto slots = last->slots;
+  for (auto& item : x.items()) {
+    auto i = runner_.attempts().find(to_attempt_key(item.ref()));
+    if (i == runner_.attempts().end())
+      return;
+    slots = slots.less(size_of(*i->second.spec));
+  }
+  last->slots = slots;
+  last->last_assignments = x.number();
 }
 
 bool manager_session::is_pull_outdated(const worker_step& step) const {

@@ -176,6 +176,23 @@ CAF_TEST(a shard with a lease gets reports and all changes) {
   CAF_CHECK(!pulls.at(0).is_last());
 }
 
+CAF_TEST(an assignment needs no pull if the leader can predict the offer) {
+  connect_with_work();
+  pulls.clear();
+  // Without ticks, which report the number of starts.
+  auto assign_and_flush = [&](const std::string& kind) {
+    assign(kind);
+    step.now += 10ms;
+    aut.on_flush(step);
+    perform();
+  };
+  assign_and_flush("plain");
+  CAF_CHECK(starts == 1 && pulls.empty());
+  assign_and_flush("unknown kind");
+  CAF_REQUIRE_EQUAL(pulls.size(), 1u);
+  CAF_CHECK(pulls[0].seen() == assignments && pulls[0].free() == 6);
+}
+
 CAF_TEST(after a silence an attempt without changes is named once more) {
   connect();
   assign("plain");
