@@ -138,6 +138,7 @@ void waiting_line::keep_only(const std::set<uint32_t>& classes) {
     std::set<const lane*> lanes;
     std::set<const lane_family*> families;
     std::set<const pool_state*> pools;
+    std::set<const uint64_t*> turns;
     for (auto& [task_class, x] : product.queues) {
       if (!classes.contains(task_class)) {
         drop(x);
@@ -145,6 +146,7 @@ void waiting_line::keep_only(const std::set<uint32_t>& classes) {
       }
       lanes.insert(x.in);
       families.insert(x.in->family);
+      turns.insert(x.owner_turn);
       for (auto& place : x.pools)
         pools.insert(place.pool);
     }
@@ -154,6 +156,8 @@ void waiting_line::keep_only(const std::set<uint32_t>& classes) {
                   [&](auto& x) { return !lanes.contains(&x.second); });
     std::erase_if(product.families,
                   [&](auto& x) { return !families.contains(&x.second); });
+    std::erase_if(product.turns,
+                  [&](auto& x) { return !turns.contains(&x.second); });
     std::erase_if(product.full_pools,
                   [&](auto* x) { return !pools.contains(x); });
     std::erase_if(product.pools,
