@@ -46,6 +46,14 @@ std::string_view take_unit(std::string_view& text) {
   return name;
 }
 
+std::string two_units(int64_t large, const char* large_name, int64_t small,
+                      const char* small_name) {
+  auto result = std::to_string(large) + large_name;
+  if (small != 0)
+    result += " " + std::to_string(small) + small_name;
+  return result;
+}
+
 } // namespace
 
 result<milliseconds> parse_duration(std::string_view text) {
@@ -72,6 +80,9 @@ result<milliseconds> parse_duration(std::string_view text) {
       return bad_duration(text, "it is too long");
     sum += n * found->ms;
     next = found + 1;
+    // `render_duration` puts a space between the parts.
+    if (rest.size() > 1 && rest[0] == ' ')
+      rest.remove_prefix(1);
   }
   return milliseconds{static_cast<int64_t>(sum)};
 }
@@ -91,6 +102,22 @@ std::string format_duration(milliseconds x) {
     left %= u.ms;
   }
   return out;
+}
+
+std::string render_duration(int64_t ms) {
+  ms = std::max<int64_t>(ms, 0);
+  auto s = ms / 1000;
+  if (ms < 1000)
+    return std::to_string(ms) + "ms";
+  if (s < 10)
+    return std::to_string(s) + '.' + std::to_string(ms % 1000 / 100) + 's';
+  if (s < 60)
+    return std::to_string(s) + "s";
+  if (s < 3600)
+    return two_units(s / 60, "m", s % 60, "s");
+  if (s < 86'400)
+    return two_units(s / 3600, "h", s % 3600 / 60, "m");
+  return two_units(s / 86'400, "d", s % 86'400 / 3600, "h");
 }
 
 milliseconds to_milliseconds(const google::protobuf::Duration& x) {

@@ -24,6 +24,9 @@ result<std::chrono::milliseconds> parse_duration(std::string_view text);
 /// durations get a minus sign, which is for display only.
 std::string format_duration(std::chrono::milliseconds x);
 
+/// Renders a duration in at most two units: "850ms", "4.2s", "3m 10s".
+std::string render_duration(int64_t ms);
+
 /// The longest duration that a spec may state: 10 years.
 inline constexpr std::chrono::milliseconds max_stated_duration
   = std::chrono::hours{24} * 3'653;

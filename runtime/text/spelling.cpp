@@ -7,6 +7,8 @@
 #include "runtime/text/utf8.hpp"
 
 #include <algorithm>
+#include <clocale>
+#include <cwctype>
 #include <numeric>
 
 namespace coppice {
@@ -19,7 +21,24 @@ std::string in_quotes(std::string_view text) {
   return "'" + shown + (text.size() > limit ? "...'" : "'");
 }
 
+namespace {
+
+/// @pre *text* is valid UTF-8.
+std::u32string to_lower_unicode(std::string_view text) {
+  static auto* const unicode = newlocale(LC_CTYPE_MASK, "C.UTF-8", nullptr);
+  std::u32string out;
+  for (auto x = first_utf8(text); x.size > 0; x = first_utf8(text)) {
+    out += static_cast<char32_t>(towlower_l(x.point, unicode));
+    text.remove_prefix(x.size);
+  }
+  return out;
+}
+
+} // namespace
+
 bool mentions(std::string_view text, std::string_view part) {
+  if (std::ranges::any_of(part, [](unsigned char c) { return c >= 0x80; }))
+    return to_lower_unicode(text).contains(to_lower_unicode(part));
   auto same = [](char a, char b) { return to_lower(a) == to_lower(b); };
   return std::search(text.begin(), text.end(), part.begin(), part.end(), same)
            != text.end()

@@ -43,6 +43,7 @@ CAF_TEST(durations are read as people write them) {
   is("1h30m", 90min);
   is("1d2h3m4s5ms", 26h + 3min + 4s + 5ms);
   is("90m", 90min);
+  is("1d 12h", 36h);
   is("007s", 7s);
   is("9223372036854775807ms", milliseconds::max());
 }

@@ -17,6 +17,12 @@ CAF_TEST(edits are counted) {
   CAF_CHECK_EQUAL(edit_distance("tsak", "task"), 1u);
 }
 
+CAF_TEST(a search ignores the case of all letters) {
+  CAF_CHECK(mentions("Große ÜBUNG", "übung"));
+  CAF_CHECK(mentions("пакет 7", "ПАКЕТ"));
+  CAF_CHECK(!mentions("ubung", "übung"));
+}
+
 CAF_TEST(the nearest name is a typo away) {
   std::vector<std::string> names{"tasks", "task", "watch"};
   CAF_CHECK_EQUAL(nearest("tsak", names), "task");
