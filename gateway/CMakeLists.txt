@@ -24,7 +24,7 @@ file(GLOB http_sources CONFIGURE_DEPENDS "*/*.cpp")
 coppice_add_layer(http ${http_sources} "${out}/description.cpp")
 # Otherwise make could run the generator for both targets at once.
 add_dependencies(coppice_http coppice_openapi)
-target_link_libraries(coppice_http PUBLIC coppice::files coppice::storage coppice::tls)
+target_link_libraries(coppice_http PUBLIC coppice::config coppice::files coppice::storage coppice::tls)
 # A false alarm of GCC in the resolver of Boost 1.74.
 target_compile_options(coppice_http PRIVATE
   $<$<CXX_COMPILER_ID:GNU>:-Wno-array-bounds -Wno-stringop-overflow>)

@@ -5,6 +5,7 @@
 
 #include "actors/replies.hpp"
 #include "actors/ticks.hpp"
+#include "gateway/api/preconditions.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/access/client_rights.hpp"
 #include "runtime/json/encoding.hpp"
@@ -14,6 +15,7 @@
 #include "runtime/os/wall_clock.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/shown/shown_reply.hpp"
 #include "runtime/text/strings.hpp"
 #include "runtime/text/task_token.hpp"
 #include "runtime/text/utf8.hpp"
@@ -60,6 +62,10 @@ http::response answer_to(const api::call& x, const api::question& how,
   return with_reply_headers(how.answer(x, reply), reply);
 }
 
+bool wants_shown(const api::call& x) {
+  return http::find_header(x.headers, "coppice-shown") == "true";
+}
+
 /// Reads the header Coppice-Known-Addresses, which is "DIGEST HOST".
 std::optional<proto::KnownAddresses> known_addresses_of(const api::call& x) {
   auto text = http::find_header(x.headers, "coppice-known-addresses");
@@ -77,14 +83,7 @@ std::optional<proto::KnownAddresses> known_addresses_of(const api::call& x) {
 // -- handlers -----------------------------------------------------------------
 
 void http_bridge_state::on_call(const api_call_ptr& x) {
-  auto& serve = x->request.what->serve;
-  if (auto* how = std::get_if<api::question>(&serve))
-    answer_question(x, *how);
-  else if (auto* stream = std::get_if<api::streaming>(&serve))
-    pin_task(x, *stream);
-  else
-    x->reply->respond(
-      http::problem({ec::not_found, "this path is not served here"}));
+  api::has_precondition(x->request) ? serve_if_unchanged(x) : serve(x);
 }
 
 void http_bridge_state::on_resume(const bridge_resume& x) {
@@ -187,6 +186,35 @@ watch_task_token(const current_actor<http_bridge_impl>& bridge,
 
 // -- parts: answers -----------------------------------------------------------
 
+void http_bridge_state::serve_if_unchanged(const api_call_ptr& x) {
+  auto refuse = [x](http::response answer) {
+    answer.operation = x->request.what->operation;
+    x->reply->respond(std::move(answer));
+  };
+  auto request = x->request.what->object.ask(x->request.x);
+  if (!request)
+    return refuse(http::problem(request.error()));
+  request.value().set_by(x->request.x.by);
+  request.value().set_role(x->request.x.role);
+  ask(std::move(request.value()), caf::infinite,
+      [this, x, refuse](const proto::Reply& reply) {
+        auto why = api::check_precondition(x->request,
+                                           with_shown(reply, wall_clock_ms()));
+        why ? refuse(std::move(*why)) : serve(x);
+      });
+}
+
+void http_bridge_state::serve(const api_call_ptr& x) {
+  auto& how = x->request.what->serve;
+  if (auto* question = std::get_if<api::question>(&how))
+    answer_question(x, *question);
+  else if (auto* stream = std::get_if<api::streaming>(&how))
+    pin_task(x, *stream);
+  else
+    x->reply->respond(
+      http::problem({ec::not_found, "this path is not served here"}));
+}
+
 void http_bridge_state::answer_question(const api_call_ptr& x,
                                         const api::question& how) {
   auto respond = [x](http::response answer) {
@@ -210,18 +238,21 @@ void http_bridge_state::answer_question(const api_call_ptr& x,
   if (how.is_probe)
     longest = caf::duration{options.probe};
   auto changes_tokens = request.value().has_sign_in();
-  ask(std::move(request.value()), longest,
-      [this, x, how, respond, changes_tokens](const proto::Reply& reply) {
-        auto answer = answer_to(x->request.x, how, reply);
-        if (!changes_tokens)
-          return respond(std::move(answer));
-        if (answer.status == 404)
-          answer = api::refuse_token();
-        // The client's next request must meet the changed tokens.
-        token_waiters.emplace_back(
-          [respond, answer](auto&) { respond(answer); });
-        ask_tokens();
-      });
+  ask(
+    std::move(request.value()), longest,
+    [this, x, how, respond, changes_tokens](const proto::Reply& reply) {
+      auto& call = x->request.x;
+      auto answer = wants_shown(call)
+                      ? answer_to(call, how, with_shown(reply, wall_clock_ms()))
+                      : answer_to(call, how, reply);
+      if (!changes_tokens)
+        return respond(std::move(answer));
+      if (answer.status == 404)
+        answer = api::refuse_token();
+      // The client's next request must meet the changed tokens.
+      token_waiters.emplace_back([respond, answer](auto&) { respond(answer); });
+      ask_tokens();
+    });
   if (!recall)
     return;
   // Comes last: a recall must not overtake the request that it ends.
@@ -267,7 +298,8 @@ void http_bridge_state::begin_stream(const api_call_ptr& x,
   streams.emplace(number,
                   streaming{std::move(opened.value()), x->reply, operation,
                             x->request.x.by, x->request.x.role, x->may_go_on,
-                            known_addresses_of(x->request.x)});
+                            known_addresses_of(x->request.x),
+                            wants_shown(x->request.x)});
   // The exchange ends with the stream, not with this message.
   x->reply = nullptr;
   advance(number);
@@ -279,11 +311,17 @@ void http_bridge_state::advance(uint64_t number) {
   request.set_role(streams.at(number).role);
   if (auto& known = streams.at(number).known_addresses)
     *request.mutable_known_addresses() = *known;
+  auto is_shown = streams.at(number).wants_shown && request.has_get();
+  if (is_shown)
+    request.set_wants_waits(true);
   // A submit may be large, and only long polls matter afterwards.
   auto poll = request.has_submit() ? proto::Request{} : request;
   ask(std::move(request), caf::infinite,
-      [this, number, poll, asked = self->clock().now()](const proto::Reply& x) {
-        on_part(number, x, pause_after(poll, x, self->clock().now() - asked));
+      [this, number, poll, is_shown,
+       asked = self->clock().now()](const proto::Reply& x) {
+        auto pause = pause_after(poll, x, self->clock().now() - asked);
+        is_shown ? on_part(number, with_shown(x, wall_clock_ms()), pause)
+                 : on_part(number, x, pause);
       });
 }
 

@@ -94,6 +94,7 @@ struct http_bridge_state {
     std::function<bool()> may_go_on;
     /// Set until the head is sent.
     std::optional<proto::KnownAddresses> known_addresses;
+    bool wants_shown = false;
   };
 
   // -- constructors, destructors, and assignment operators --------------------
@@ -120,15 +121,20 @@ struct http_bridge_state {
   /// Calls `on_tokens` with those of the cluster and of attempts.
   void publish_tokens();
 
+  /// Serves *x* only if its object has the version that it names.
+  void serve_if_unchanged(const api_call_ptr& x);
+
+  void serve(const api_call_ptr& x);
+
   void answer_question(const api_call_ptr& x, const api::question& how);
 
   void begin_stream(const api_call_ptr& x, const api::streaming& how);
 
-  /// Asks for the next part of an answer.
   /// Replaces the name of a task in the URL with its id, so that all parts of
   /// the stream are about the same task. Then begins the stream.
   void pin_task(const api_call_ptr& x, const api::streaming& how);
 
+  /// Asks for the next part of an answer.
   void advance(uint64_t number);
 
   void on_part(uint64_t number, const proto::Reply& x,

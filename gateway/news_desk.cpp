@@ -8,6 +8,9 @@
 #include "runtime/access/client_rights.hpp"
 #include "runtime/json/proto_json.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/shown/cluster_words.hpp"
+#include "runtime/shown/shown_reply.hpp"
+#include "runtime/shown/trigger_words.hpp"
 
 #include <caf/actor_cast.hpp>
 #include <caf/send.hpp>
@@ -30,8 +33,9 @@ uint64_t keep_leading_bits(uint64_t x) {
   return x >> dropped << dropped;
 }
 
-/// Leaves out what changes all the time and nobody reads.
+/// Adds `Shown`, and leaves out what changes all the time and nobody reads.
 proto::NodesReply calm(proto::NodesReply x) {
+  add_shown(x, wall_clock_ms());
   for (auto& node : *x.mutable_nodes()) {
     node.clear_heard_ms();
     node.clear_suspicion();
@@ -91,7 +95,9 @@ void news_desk_state::begin_look() {
   proto::Request request;
   request.mutable_events()->set_after(board.last_event());
   request.mutable_events()->set_limit(api::news_board::most_events);
-  ask(request, [this](auto& said) { board.add(said.events()); });
+  ask(request, [this](auto& said) {
+    board.add(with_shown(said, wall_clock_ms()).events());
+  });
   if (is_long) {
     request.mutable_history()->set_vital("memory");
     request.mutable_history()->set_points(small_plot);
@@ -145,6 +151,8 @@ void news_desk_state::put_look() {
     *next.mutable_next() = status.next();
   else
     *status.mutable_next() = next.next();
+  for (auto& x : *status.mutable_next())
+    x.mutable_shown()->set_state(due_text(x.due_ms(), wall_clock_ms()));
   board.put("status", to_json(status));
   board.put("shards", to_json(found.shards));
   if (!found.nodes.nodes().empty()) {
@@ -155,8 +163,10 @@ void news_desk_state::put_look() {
   }
   if (all->refusals().empty()) {
     proto::ServicesReply services;
-    for (auto& x : found.services)
-      *services.add_services() = without_secrets(x);
+    for (auto& x : found.services) {
+      auto& row = *services.add_services() = without_secrets(x);
+      *row.mutable_shown() = show_service(x);
+    }
     board.put("services", to_json(services));
     board.put("regenerations", to_json(found.regenerations));
     board.put("counts", to_json(found.counts));

@@ -11,7 +11,6 @@
 #include "runtime/release.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/request/request_table.hpp"
-#include "runtime/request/wish.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -404,34 +403,6 @@ void directory_state::ask_here(const lead_info& to, proto::Request x,
       };
   self->request(to.replicator, answer_timeout, atom::barrier::value)
     .then(proven, lost);
-}
-
-directory_state::reply_handler directory_state::noting(const lead_info& to,
-                                                       const proto::Request& x,
-                                                       reply_handler f) {
-  auto wish = x.by().empty() || to.group != cluster_group ? "" : wish_of(x);
-  if (wish.empty())
-    return f;
-  proto::Command command;
-  auto& note = *command.mutable_note();
-  note.set_text(wish);
-  note.set_by(x.by());
-  return [this, log = to.replicator, command, f](proto::Reply& reply) {
-    if (reply.has_error() || !reply.part().would_stop().empty())
-      return f(reply);
-    auto answer = std::make_shared<proto::Reply>(std::move(reply));
-    self->request(log, answer_timeout, command)
-      .then(
-        [answer, f](const proto::Outcome& said) {
-          if (said.has_error() || said.note().has_error())
-            log::warn("{} could not record who requested a change", name);
-          f(*answer);
-        },
-        [answer, f](const caf::error&) {
-          log::warn("{} could not record who requested a change", name);
-          f(*answer);
-        });
-  };
 }
 
 void directory_state::answer(const lead_info& to, proto::Request x,

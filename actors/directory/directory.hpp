@@ -184,11 +184,6 @@ struct directory_state {
   void ask_here(const lead_info& to, proto::Request x,
                 const reply_handler& then);
 
-  /// Wraps *f*: the reply waits until the list of events has recorded which
-  /// user wanted this change of the cluster.
-  reply_handler noting(const lead_info& to, const proto::Request& x,
-                       reply_handler f);
-
   /// Passes *x* to the actor that answers it for the group.
   void answer(const lead_info& to, proto::Request x, const reply_handler& f);
 
@@ -216,8 +211,6 @@ struct directory_state {
   /// Answers requests to the cluster group that this actor handles itself.
   void answer_own(const lead_info& to, const proto::Request& x,
                   const reply_handler& f);
-
-  proto::Reply events(const proto::EventsRequest& x) const;
 
   proto::Reply regenerations(const proto::RegenerationsRequest& x) const;
 
@@ -277,10 +270,29 @@ struct directory_state {
   /// Asks the worker of an attempt whether a token is that attempt's.
   void check_token(proto::Request& x, const reply_handler& f);
 
+  // -- parts: events (directory_events.cpp) -----------------------------------
+
+  proto::Reply events(const proto::Request& x) const;
+
+  /// Wraps *f*: the reply waits until the list of events has recorded which
+  /// user wanted this change of the cluster.
+  reply_handler noting(const lead_info& to, const proto::Request& x,
+                       reply_handler f);
+
+  /// Like `noting`, for what a user does to tasks and runs.
+  reply_handler recording(const proto::Request& x, reply_handler f);
+
+  /// Adds an action to the list of events.
+  void record(const lead_info& to, const proto::NoteCommand& x,
+              const reply_handler& f);
+
   // -- parts: rights to objects (directory_access.cpp) ------------------------
 
-  /// Routes a client's request if its author may use all that it names.
+  /// Finds the author of a client's request, and records what they have done.
   void admit(proto::Request& x, const reply_handler& f);
+
+  /// Routes a request if its author may use all that it names.
+  void check_and_route(proto::Request& x, const reply_handler& f);
 
   /// Sends the queries of *finder* with the rights of the author of *x*.
   void converse(const std::shared_ptr<conversation<proto::Reply>>& steps,

@@ -13,6 +13,7 @@
 #include "runtime/group_name.hpp"
 #include "runtime/members/member_view.hpp"
 #include "runtime/names/name_finder.hpp"
+#include "runtime/request/list_action.hpp"
 #include "runtime/request/request_rules.hpp"
 #include "runtime/share/owner.hpp"
 #include "runtime/text/task_token.hpp"
@@ -33,7 +34,8 @@ constexpr size_t max_trees_per_check = 1'000;
 /// verified, which costs a query to a worker.
 bool depends_on_author(const proto::Request& x) {
   return x.has_caller() || x.has_resolve() || x.list().mine()
-         || x.has_find_work() || x.triggers().is_for_change()
+         || x.has_list_action() || x.has_find_work()
+         || x.triggers().is_for_change()
          || x.flows().files_size() + x.flows().sources_size() > 0
          || (!changes_nothing(x) && !x.has_store_files()
              && !x.has_client_lease() && !x.has_lease_tasks()
@@ -51,6 +53,11 @@ void reply_with_refusal(const directory_state::reply_handler& f,
 void directory_state::admit(proto::Request& x, const reply_handler& f) {
   if (!x.task_token().empty())
     return admit_from_task(x, f);
+  check_and_route(x, recording(x, f));
+}
+
+void directory_state::check_and_route(proto::Request& x,
+                                      const reply_handler& f) {
   if (x.has_resolve())
     return converse(
       std::make_shared<conversation<proto::Reply>>(resolve_names(x)), x, f);
@@ -70,6 +77,9 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
   // it refers to were checked when the trigger was defined.
   if (caller.is_member() && x.role() != proto::TOKEN_ROLE_UNKNOWN)
     x.set_role(proto::MEMBER);
+  if (x.has_list_action())
+    return converse(
+      std::make_shared<conversation<proto::Reply>>(act_on_list(x)), x, f);
   if (x.role() == proto::VIEWER && x.has_outputs())
     x.mutable_outputs()->clear_with_undeclared();
   if (x.role() != proto::MEMBER) {
@@ -89,7 +99,7 @@ void directory_state::admit(proto::Request& x, const reply_handler& f) {
     return reply_with_refusal(f, named.error());
   const reply_handler censored = [this, caller, f](proto::Reply& reply) {
     std::set<std::string> services;
-    if (reply.has_regenerations())
+    if (reply.has_regenerations() || reply.has_history())
       read_cluster([&](const table_view& view) {
         for (auto& row : get_services(view))
           if (has_product(caller, row.spec().run_as().product()))
@@ -127,7 +137,7 @@ void directory_state::converse(
   caller.set_role(x.role());
   auto query = steps->next();
   query.MergeFrom(caller);
-  admit(query, [this, steps, caller, f](proto::Reply& reply) {
+  check_and_route(query, [this, steps, caller, f](proto::Reply& reply) {
     steps->on_reply(reply);
     converse(steps, caller, f);
   });

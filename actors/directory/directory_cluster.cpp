@@ -10,7 +10,6 @@
 #include "runtime/health/regeneration/regeneration_rules.hpp"
 #include "runtime/os/log.hpp"
 #include "runtime/request/wish.hpp"
-#include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -51,27 +50,6 @@ uint32_t directory_state::shard_count() const {
     result = static_cast<uint32_t>(get_shards(view).size());
   });
   return result;
-}
-
-proto::Reply directory_state::events(const proto::EventsRequest& x) const {
-  proto::Reply reply;
-  auto& out = *reply.mutable_events();
-  auto limit = x.limit() == 0 ? 100 : std::min(x.limit(), 1'000u);
-  auto read = read_cluster([&](const table_view& view) {
-    auto is_wanted = [&](const proto::Event& event) {
-      auto& kinds = x.kinds();
-      return (x.node().empty() || x.node() == event.node())
-             && (kinds.empty()
-                 || std::find(kinds.begin(), kinds.end(), event.kind())
-                      != kinds.end());
-    };
-    auto all = x.before() == 0 && x.node().empty() && x.kinds().empty();
-    for (auto& event :
-         all ? get_events(view, x.after(), limit)
-             : find_events(view, x.after(), x.before(), limit, is_wanted))
-      *out.add_events() = std::move(event);
-  });
-  return read ? reply : not_leader(cluster_group);
 }
 
 void directory_state::change_cluster(
@@ -125,9 +103,11 @@ void directory_state::answer_own(const lead_info& to, const proto::Request& x,
     return change_person(to, x.person(), f);
   if (x.has_invited())
     return note_invitation(to, x.invited(), f);
+  if (x.has_record())
+    return record(to, x.record(), f);
   if (x.has_check_in())
     return check_in(to, x.check_in(), f);
-  auto reply = x.has_events()          ? events(x.events())
+  auto reply = x.has_events()          ? events(x)
                : x.has_renew()         ? renew(x.renew())
                : x.has_flows()         ? flows(x)
                : x.has_regenerations() ? regenerations(x.regenerations())

@@ -8,9 +8,11 @@
 #include "runtime/access/identity.hpp"
 #include "runtime/access/people.hpp"
 #include "runtime/group_name.hpp"
+#include "runtime/os/wall_clock.hpp"
 #include "runtime/share/owner.hpp"
 #include "storage/query/people_query.hpp"
 #include "storage/rows/trust_rows.hpp"
+#include "tls/invitation.hpp"
 
 #include <utility>
 
@@ -46,7 +48,8 @@ proto::Reply directory_state::people() const {
   auto read = read_cluster([&](const table_view& view) {
     auto all = get_people(view);
     reply.mutable_people()->mutable_people()->Add(all.begin(), all.end());
-    add_roles(view, *reply.mutable_people());
+    add_roles(view, {wall_clock_ms(), tls::invitation_life},
+              *reply.mutable_people());
   });
   return read ? reply : not_leader(cluster_group);
 }

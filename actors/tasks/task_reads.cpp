@@ -52,6 +52,8 @@ proto::Reply list_reply(const tables& from, const proto::ListRequest& x,
       list_tasks(view, x, after, amend, out);
     if (auto total = x.wants_total() ? count_all_tasks(view) : std::nullopt)
       out.set_total(*total);
+    if (x.wants_totals())
+      add_totals(view, x, out);
     return ok();
   });
 }

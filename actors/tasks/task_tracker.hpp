@@ -404,6 +404,9 @@ struct task_tracker_state {
   result<> name_late_pieces(const std::vector<task_id>& ids,
                             proto::Command& out) const;
 
+  /// Returns `Task.node_silent` for an attempt.
+  bool is_node_silent(const attempt_key& key) const;
+
   /// Proposes a retry, and answers for each of its tasks.
   caf::result<proto::Reply> propose_retry(result<proto::RetryCommand> x,
                                           const std::string& by);

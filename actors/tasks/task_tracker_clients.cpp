@@ -7,6 +7,7 @@
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
 #include "planning/format_needs.hpp"
+#include "planning/runs/retry_preview.hpp"
 #include "planning/runs/retry_warnings.hpp"
 #include "planning/runs/run_retries.hpp"
 #include "runtime/dispatch/explain.hpp"
@@ -127,6 +128,13 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
       return retry(x.retry(), owner_named_by(x.by()));
     case proto::Request::kRetryLatest:
       return retry(x.retry_latest(), owner_named_by(x.by()));
+    case proto::Request::kPreviewRetry:
+      return read_tables(
+        *store, [&](const table_view& view, proto::Reply& out) -> result<> {
+          *out.mutable_retry()->add_items()
+            = COPPICE_TRY(preview_retry(view, x.preview_retry()));
+          return ok();
+        });
     case proto::Request::kChange:
       return on_change(x);
     case proto::Request::kHold:
@@ -158,6 +166,11 @@ caf::result<proto::Reply> task_tracker_state::on_request(proto::Request& x) {
 task_amendment task_tracker_state::live_amendment() const {
   return [this](const task_id& id, proto::Task& task) {
     merge_live(book.find({id, task.attempt()}), task);
+    if (is_node_silent({id, task.attempt()})) {
+      task.set_node_silent(true);
+      task.clear_usage();
+      task.clear_estimated_end_ms();
+    }
     if (auto left = book.time_left({id, task.attempt()}, self->clock().now()))
       task.set_deadline_ms(wall_clock_ms() + left->count());
     if (task.has_gang())
@@ -171,6 +184,14 @@ task_amendment task_tracker_state::live_amendment() const {
     auto& progress = *task.mutable_progress();
     progress.set_percent(progress.percent() + share / parts.count());
   };
+}
+
+bool task_tracker_state::is_node_silent(const attempt_key& key) const {
+  auto* held = book.find(key);
+  if (!held || client_of(held->worker.node))
+    return false;
+  auto* session = sessions.find(held->worker);
+  return (session && !session->is_connected) || book.silence_of(key);
 }
 
 std::vector<attempt_key>
@@ -314,6 +335,8 @@ task_tracker_state::cancel(const proto::CancelRequest& x,
   proto::Command command;
   command.set_by(by);
   command.mutable_cancel()->set_now(x.now());
+  command.mutable_cancel()->set_only_waiting(
+    x.only_waiting() && expect_format(*store, safe_defaults_format));
   add_refs(*command.mutable_cancel()->mutable_ids(), ids.value());
   if (auto named = name_late_pieces(ids.value(), command); !named)
     return refusal(named.error());

@@ -8,6 +8,8 @@
 #include "apps/render/json.hpp"
 #include "runtime/batch.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "runtime/spec/idempotency_key.hpp"
+#include "runtime/stable_hash.hpp"
 
 #include <string>
 #include <vector>
@@ -60,8 +62,10 @@ template <class Item>
 exit_code change_tasks(context& ctx, const task_change<Item>& what,
                        const std::vector<std::string>& ids, bool json) {
   auto code = exit_code::success;
+  auto key = stable_hash(make_idempotency_key());
   for (auto& some : in_batches(ids, max_request_tasks)) {
     auto request = what.request;
+    request.set_command_key(key);
     what.ids(request).Add(some.begin(), some.end());
     auto reply = COPPICE_TRY(ctx.ask(std::move(request)));
     if (!print_changes(ctx, what, reply, json))

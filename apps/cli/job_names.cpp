@@ -105,6 +105,7 @@ cli_result<std::vector<proto::Task>> list_parts(context& ctx,
                                                 const std::string& of) {
   proto::Request request;
   request.mutable_list()->set_of(of);
+  request.set_wants_waits(true);
   auto reply = COPPICE_TRY(find_tasks(ctx, std::move(request), SIZE_MAX));
   std::vector<proto::Task> out;
   std::ranges::move(*reply.mutable_list()->mutable_tasks(),

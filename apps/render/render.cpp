@@ -41,14 +41,6 @@ double sane(double percent) {
   return percent > 0 ? std::min(percent, 100.0) : 0;
 }
 
-std::string two_units(int64_t large, const char* large_name, int64_t small,
-                      const char* small_name) {
-  auto result = std::to_string(large) + large_name;
-  if (small != 0)
-    result += " " + std::to_string(small) + small_name;
-  return result;
-}
-
 bool is_plain(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z')
          || (c >= '0' && c <= '9')
@@ -56,19 +48,8 @@ bool is_plain(char c) {
 }
 
 std::string message_cell(const proto::Task& x, unix_ms now) {
-  if (!x.cause().empty())
-    return clip(printable(x.cause()), 120);
-  if (!x.reused_from().empty()
-      || (x.has_piece() && x.state() == proto::SKIPPED))
-    return reason_text(x);
-  if (x.has_wait())
-    return clip(printable(x.wait().text()), 120);
-  if (x.state() == proto::WAITING
-      && (x.has_approval() || x.reason() == proto::DEPENDENCIES))
-    return reason_text(x);
-  if (x.state() == proto::WAITING && x.due_ms() > now)
-    return (x.attempt() == 0 ? "begins in " : "next attempt in ")
-           + render_duration(x.due_ms() - now);
+  if (auto reason = reason_note(x, now); !reason.empty())
+    return clip(printable(reason), 120);
   return clip(printable(x.progress().message()),
               x.unapproved().empty() ? 40 : 120);
 }
@@ -127,23 +108,6 @@ result<proto::TaskState> parse_state(std::string_view text) {
                quote(text) + " is not a state; use one of " + names};
 }
 
-std::string render_duration(int64_t ms) {
-  ms = std::max<int64_t>(ms, 0);
-  auto s = ms / 1000;
-  if (ms < 1000)
-    return std::to_string(ms) + "ms";
-  if (s < 10)
-    return format("%lld.%llds", static_cast<long long>(s),
-                  static_cast<long long>(ms % 1000 / 100));
-  if (s < 60)
-    return std::to_string(s) + "s";
-  if (s < 3600)
-    return two_units(s / 60, "m", s % 60, "s");
-  if (s < 86'400)
-    return two_units(s / 3600, "h", s % 3600 / 60, "m");
-  return two_units(s / 86'400, "d", s % 86'400 / 3600, "h");
-}
-
 std::string render_age(unix_ms then, unix_ms now) {
   // Clocks do not agree well enough for tenths of a second.
   return then == 0             ? "-"
@@ -184,12 +148,10 @@ double percent_of(const proto::Task& x) {
   return x.state() == proto::SUCCEEDED ? 100 : sane(x.progress().percent());
 }
 
-const char* shown_state(const proto::Task& x) {
-  return x.queued() ? "queued" : state_name(x.state());
-}
-
 std::string render_standing(const proto::Task& x, unix_ms now) {
-  std::string result = shown_state(x);
+  std::string result = x.queued()     ? "queued"
+                       : x.has_wait() ? state_name(proto::WAITING)
+                                      : state_name(x.state());
   if (!has_ended(x.state()) && !x.node().empty())
     result
       += (x.state() == proto::LEASED ? " to " : " on ") + printable(x.node());
@@ -198,8 +160,8 @@ std::string render_standing(const proto::Task& x, unix_ms now) {
               + render_duration(x.due_ms() - now);
   if (x.paused() && !x.has_approval())
     result += ", paused";
-  if (x.cancel_requested() && !has_ended(x.state()))
-    result += ", being cancelled";
+  if (auto why = hindrance_of(x); !why.empty() && why != "paused")
+    result += ", " + why;
   // For a live attempt, the reason is that of the previous one.
   auto live = x.state() == proto::LEASED || x.state() == proto::RUNNING;
   if (auto why = reason_text(x); !live && !why.empty() && x.cause().empty())
@@ -233,11 +195,7 @@ std::string render_tasks(const std::vector<proto::Task>& xs, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : xs)
     rows.push_back(
-      {x.id(), x.product(), x.kind(),
-       x.paused() && !x.has_approval()
-           && (x.state() == proto::WAITING || x.queued())
-         ? "paused"
-         : shown_state(x),
+      {x.id(), x.product(), x.kind(), shown_state(x),
        std::to_string(x.attempt()), render_percent(percent_of(x)),
        render_age(x.submitted_ms(), now), x.node(), message_cell(x, now),
        clip(

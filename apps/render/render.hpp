@@ -5,7 +5,10 @@
 
 #include "proto/api.pb.h"
 #include "runtime/error.hpp"
+#include "runtime/shown/cluster_words.hpp"
+#include "runtime/shown/task_words.hpp"
 #include "runtime/task/task_state.hpp"
+#include "runtime/text/duration.hpp"
 #include "runtime/text/size_text.hpp"
 
 #include <cstdint>
@@ -26,9 +29,6 @@ unix_ms now_ms();
 
 /// Parses the name of a state for a filter: "waiting", "timed-out", …
 result<proto::TaskState> parse_state(std::string_view text);
-
-/// Renders a duration in at most two units: "850ms", "4.2s", "3m 10s".
-std::string render_duration(int64_t ms);
 
 /// Renders the time since *then*; "-" if that is 0.
 std::string render_age(unix_ms then, unix_ms now);
@@ -104,18 +104,12 @@ std::string render_services(const std::vector<proto::ServiceRow>& xs,
 std::string render_service(const proto::ServiceRow& row, unix_ms now,
                            const proto::HistoryReply& memory = {});
 
-/// Explains what happens to the attempts of a node that is being drained.
-std::string drain_note(const proto::Node& x, unix_ms now);
-
 /// Renders an event on one line.
 std::string render_event(const proto::Event& x);
 
 /// Renders everything known about a task, including attempts and spec.
 std::string render_task(const proto::Task& x, unix_ms now,
                         const proto::UsageSeries& series = {});
-
-/// Returns the state of a task; "queued" for a run that waits for other runs.
-const char* shown_state(const proto::Task& x);
 
 /// Renders the state of a task as a phrase: "running on n1, attempt 2".
 std::string render_standing(const proto::Task& x, unix_ms now);

@@ -160,13 +160,13 @@ std::string note_of(const proto::Task& x, const job_tree& tree, size_t at) {
   if (x.state() == proto::SUCCEEDED)
     return joined_notes(
       x.has_pieces() ? render_piece_counts(x) : reason_text(x),
-      x.result_lost().empty() ? x.result() : "result lost: " + x.result_lost());
+      (x.result_lost().empty() ? "" : "result ") + result_note(x));
+  if (x.has_wait())
+    return x.wait().text();
   if (is_live(x))
     return x.progress().message();
   if (x.reason() == proto::AFTER_OTHERS)
     return tree.note(at);
-  if (x.paused() && x.reason() != proto::NEEDS_APPROVAL)
-    return "paused";
   return joined_notes(reason_text(x), render_piece_counts(x));
 }
 
@@ -188,14 +188,10 @@ std::vector<std::string> row_of(const proto::Task& x, const std::string& name,
   auto done = x.state() == proto::SUCCEEDED ? percent
               : is_live(x) ? render_bar(percent_of(x), 12) + " " + percent
                            : "";
-  auto has_run = x.began_ms() != 0 && x.state() != proto::SKIPPED
-                 && x.state() != proto::WAITING;
-  auto end = has_ended(x.state()) ? x.changed_ms() : now;
   if (x.pieces().failed() > 0 && !is_live(x))
     done = std::to_string(x.pieces().failed()) + " of "
            + std::to_string(x.pieces().count()) + " pieces failed";
-  return {name, state_name(x.state()), done,
-          has_run ? render_duration(end - x.began_ms()) : "",
+  return {name, shown_state(x), done, render_took(x, now),
           x.cause().empty() ? clip(printable(note), longest_note) : note};
 }
 
@@ -308,7 +304,7 @@ std::string render_run(const proto::Task& run,
       rows.push_back(row_of(job, jobs.size() <= most_drawn ? name : job.name(),
                             note_of(job, tree, at), now));
     else
-      ++left[state_name(job.state())];
+      ++left[shown_state(job)];
   });
   return out
          + (rows.empty()

@@ -7,7 +7,7 @@
 #include "apps/render/render_usage.hpp"
 #include "apps/render/text.hpp"
 #include "runtime/access/trust_concerns.hpp"
-#include "runtime/health/node_entry.hpp"
+#include "runtime/health/node_overview.hpp"
 #include "runtime/task/resources.hpp"
 #include "runtime/text/strings.hpp"
 
@@ -42,86 +42,11 @@ std::string gpus_cell(const proto::NodeResources& x) {
                            + "/" + std::to_string(x.gpus());
 }
 
-std::string node_state_name(const proto::Node& x) {
-  if (x.suspected())
-    return "suspect";
-  if (x.regeneration() != proto::NO_PHASE)
-    return "regenerating";
-  if (x.state() == "healthy" && x.drained_ms() != 0)
-    return x.leased() + x.unsent_logs() > 0 ? "draining" : "drained";
-  if (x.state() == "healthy" && x.quarantined())
-    return "quarantined";
-  if (x.state().empty() && x.name().starts_with("client:"))
-    return x.quarantined() ? "quarantined"
-           : x.connected() ? "connected"
-                           : "silent";
-  return x.state().empty() ? "unknown" : x.state();
-}
-
-std::string node_roles_of(const proto::Node& x) {
-  std::string result = x.manager() ? "manager" : "";
-  if (x.worker())
-    result += result.empty() ? "worker" : ",worker";
-  return result;
-}
-
 } // namespace
 
-std::string drain_note(const proto::Node& x, unix_ms now) {
-  auto name = printable(x.name());
-  std::string out
-    = "Node " + name + " gets no tasks until 'coppice release " + name + "'; ";
-  if (x.leased() == 0)
-    return out
-           + "no task runs on it, and 'coppice drain --wait' waits for its "
-             "services.";
-  out += std::to_string(x.leased())
-         + (x.leased() == 1 ? " attempt runs on it and moves"
-                            : " attempts run on it and move")
-         + " at the next checkpoint or restart file";
-  auto deadline = x.drain_deadline_ms();
-  if (deadline == 0)
-    return out + ".";
-  return out + (x.leased() == 1 ? ", or is stopped " : ", or are stopped ")
-         + (deadline <= now ? "now" : "in " + render_duration(deadline - now))
-         + ".";
-}
-
 std::string render_event(const proto::Event& x) {
-  auto node = "node " + printable(x.node());
-  auto start = node + " (start " + std::to_string(x.incarnation()) + ")";
-  auto cause = x.cause() == static_cast<uint32_t>(down_cause::refused)
-                 ? down_cause::refused
-                 : down_cause::silent;
-  std::string what = "something that this version does not know";
-  switch (x.kind()) {
-    case proto::Event::REGISTERED:
-      what = start + " has registered";
-      break;
-    case proto::Event::DOWN:
-      what = start + " is down: " + describe(cause);
-      break;
-    case proto::Event::LEFT:
-      what = start + " has left";
-      break;
-    case proto::Event::FORGOTTEN:
-      what = node + " is forgotten";
-      break;
-    case proto::Event::DRAINED:
-      what = node + " is drained";
-      break;
-    case proto::Event::RELEASED:
-      what = node + " is not drained any more";
-      break;
-    case proto::Event::REGENERATION:
-    case proto::Event::NOTE:
-      what = printable(x.text());
-      break;
-    default:
-      break;
-  }
-  auto by = x.by().empty() ? "" : ", says " + printable(x.by());
-  return render_time(x.at_ms()) + "  " + what + by;
+  auto by = x.by().empty() ? "" : ", says " + x.by();
+  return render_time(x.at_ms()) + "  " + printable(event_text(x) + by);
 }
 
 std::string
@@ -130,7 +55,7 @@ render_fleets(const google::protobuf::RepeatedPtrField<proto::Fleet>& xs) {
   for (auto& x : xs)
     rows.push_back(
       {x.name(), std::to_string(x.healthy()), std::to_string(x.gone()),
-       std::to_string(x.leased()) + "/" + std::to_string(x.slots()),
+       std::to_string(x.used_slots()) + "/" + std::to_string(x.slots()),
        ram_cell(x), gpus_cell(x.resources())});
   return rows.empty()
            ? ""
@@ -156,7 +81,7 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
     if (x.fleet() != fleet)
       continue;
     auto state = node_state_name(x);
-    auto busy = is_stale ? "?" : std::to_string(x.leased());
+    auto busy = is_stale ? "?" : std::to_string(slots_in_use(x));
     rows.push_back({x.name(), state, render_age(x.changed_ms(), now),
                     render_age(x.heard_ms(), now), node_roles_of(x),
                     x.worker() ? busy + "/" + std::to_string(x.slots()) : "",
@@ -171,11 +96,7 @@ std::string render_nodes(const proto::NodesReply& xs, unix_ms now,
     if (has_tls)
       rows.back().insert(rows.back().begin() + tls_column,
                          tls_use_name(x.tls()));
-    if (x.drained_ms() != 0)
-      notes += drain_note(x, now) + "\n";
-    if (x.state() == "healthy" && !x.suspected() && !x.quarantined())
-      continue;
-    for (auto& note : x.notes())
+    for (auto& note : node_notes(x, now))
       notes += printable(note) + "\n";
   }
   for (auto& note : xs.notes())

@@ -6,6 +6,7 @@
 #include "apps/render/text.hpp"
 #include "runtime/output/last_run_finder.hpp"
 #include "runtime/request/task_path.hpp"
+#include "runtime/shown/trigger_words.hpp"
 #include "runtime/task/reason_text.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/trigger/schedule.hpp"
@@ -49,13 +50,10 @@ std::string render_failed(const std::vector<proto::Task>& xs) {
 std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& x : xs) {
-    auto has_run = x.began_ms() != 0 && x.state() != proto::SKIPPED;
-    auto end = has_ended(x.state()) ? x.changed_ms() : now;
-    rows.push_back(
-      {x.id(), x.paused() ? "paused" : shown_state(x),
-       render_time(x.submitted_ms()),
-       has_run ? render_duration(end - x.began_ms()) : "", render_own_time(x),
-       clip(render_parameters(x.parameters()), 80), run_summary_text(x)});
+    rows.push_back({x.id(), shown_state(x), render_time(x.submitted_ms()),
+                    render_took(x, now), render_own_time(x),
+                    clip(render_parameters(x.parameters()), 80),
+                    run_summary_text(x)});
     if (auto& note = rows.back().back(); x.spec().flow().is_from_file())
       note = "from a file" + (x.owner().empty() ? "" : ", by " + x.owner())
              + (note.empty() ? "" : "; " + note);
@@ -74,15 +72,13 @@ std::string render_runs(const std::vector<proto::Task>& xs, unix_ms now) {
 }
 
 void add_last_run(const proto::LastRun& x, std::vector<std::string>& row) {
-  auto is_missed = x.state() == proto::SKIPPED;
-  row.emplace_back(x.ended_ms() == 0 ? "-"
-                   : is_missed       ? "missed"
-                                     : state_name(x.state()));
-  row.push_back(x.ended_ms() == 0
-                  ? "-"
-                  : render_time(is_missed ? x.scheduled_ms() : x.ended_ms()));
+  if (x.ended_ms() == 0)
+    return row.resize(row.size() + 3, "-");
+  auto shown = show_last_run(x);
+  row.push_back(shown.state());
   row.push_back(
-    x.began_ms() == 0 ? "-" : render_duration(x.ended_ms() - x.began_ms()));
+    render_time(x.state() == proto::SKIPPED ? x.scheduled_ms() : x.ended_ms()));
+  row.push_back(shown.took().empty() ? "-" : shown.took());
 }
 
 std::string render_last_failure(const std::string& name,

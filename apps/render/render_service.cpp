@@ -19,25 +19,6 @@ const char* service_form_name(const proto::ServiceRow& x) {
   return x.spec().form() == proto::NATIVE_SERVICE ? "native" : "process";
 }
 
-std::string state_of(const proto::ServiceRow& row) {
-  if (row.removed())
-    return "leaving";
-  if (row.stopped())
-    return std::ranges::all_of(row.places(),
-                               [](auto& x) { return x.node().empty(); })
-             ? "stopped"
-             : "stopping";
-  return std::to_string(ready_instances(row)) + "/"
-         + std::to_string(instances_of(row.spec())) + " ready";
-}
-
-std::string instance_state_text(const proto::ServiceRow& row,
-                                const proto::ServicePlace& x) {
-  if (x.node().empty())
-    return row.stopped() || is_scaled_away(row, x) ? "stopped" : "waiting";
-  return describe(x.status());
-}
-
 /// Returns the memory use of the largest running instance, because
 /// `memory_limit` applies per instance; empty if none was measured.
 std::string memory_of(const proto::ServiceRow& row,
@@ -96,9 +77,10 @@ std::string render_services(const std::vector<proto::ServiceRow>& xs,
       if (!x.node().empty())
         nodes += (nodes.empty() ? "" : ",") + x.node();
     }
-    rows.push_back({row.spec().name(), service_form_name(row), state_of(row),
-                    render_age(changed, now), std::to_string(row.revision()),
-                    nodes, memory_of(row, memory), restarts_of(row)});
+    rows.push_back({row.spec().name(), service_form_name(row),
+                    service_state_text(row), render_age(changed, now),
+                    std::to_string(row.revision()), nodes,
+                    memory_of(row, memory), restarts_of(row)});
     notes += notes_of(row);
   }
   return render_table({"SERVICE", "FORM", "STATE", "SINCE", "REVISION", "NODES",

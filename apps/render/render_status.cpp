@@ -3,6 +3,7 @@
 
 #include "apps/render/render.hpp"
 #include "apps/render/text.hpp"
+#include "runtime/shown/trigger_words.hpp"
 
 #include <algorithm>
 #include <string>
@@ -87,9 +88,8 @@ std::string render_status(const proto::Status& x, unix_ms now, size_t columns) {
     return out;
   std::vector<std::vector<std::string>> rows;
   for (auto& firing : x.next())
-    rows.push_back(
-      {firing.trigger(), render_time(firing.due_ms()),
-       "in " + render_duration(std::max<int64_t>(0, firing.due_ms() - now))});
+    rows.push_back({firing.trigger(), render_time(firing.due_ms()),
+                    due_text(firing.due_ms(), now)});
   return out + "\n" + render_table({"NEXT", "DUE", ""}, rows);
 }
 

@@ -138,9 +138,7 @@ void add_outcome(page& out, const proto::Task& x) {
   if (x.error().code() == "missing_output" || x.error().code() == "bad_output")
     out.add("files", "coppice get " + x.id());
   out.add("warning", x.warning());
-  out.add("result", printable(x.result()));
-  if (!x.result_lost().empty())
-    out.add("result", "lost: " + x.result_lost());
+  out.add("result", result_note(x));
 }
 
 void add_spec(page& out, const proto::TaskSpec& x) {
@@ -209,12 +207,9 @@ std::string ranks_table(const proto::Gang& x) {
   std::vector<std::vector<std::string>> rows;
   for (auto& rank : x.ranks()) {
     auto is_first = x.has_deciding_rank() && x.deciding_rank() == rows.size();
-    rows.push_back(
-      {std::to_string(rows.size()), rank.node(),
-       std::string{rank.state() == proto::CANCELLED ? "stopped"
-                                                    : state_name(rank.state())}
-         + (is_first ? " first" : ""),
-       rank.cause()});
+    rows.push_back({std::to_string(rows.size()), rank.node(),
+                    shown_state(rank) + (is_first ? " first" : ""),
+                    rank.cause()});
   }
   return render_table({"RANK", "NODE", "STATE", "CAUSE"}, rows);
 }
@@ -223,12 +218,12 @@ std::string attempts_table(const proto::Task& x, unix_ms now) {
   std::vector<std::vector<std::string>> rows;
   for (auto& a : x.attempts()) {
     auto begin = a.started_ms() != 0 ? a.started_ms() : a.leased_ms();
-    auto end = a.ended_ms() != 0 ? a.ended_ms() : now;
     rows.push_back(
       {std::to_string(a.number()), a.node(), std::to_string(a.incarnation()),
        attempt_outcome(a), render_age(begin, now) + " ago",
-       render_duration(end - begin), resumed_text(a), memory_text(a, x),
-       a.cpu_ms() > 0 ? span_text(a.cpu_ms()) : "-", attempt_error(a)});
+       render_duration(running_time(a, now)), resumed_text(a),
+       memory_text(a, x), a.cpu_ms() > 0 ? span_text(a.cpu_ms()) : "-",
+       attempt_error(a)});
   }
   return render_table({"ATTEMPT", "NODE", "INCARNATION", "OUTCOME", "BEGAN",
                        "TOOK", "RESUMED", "MEMORY", "CPU", "ERROR"},

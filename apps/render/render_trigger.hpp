@@ -5,6 +5,7 @@
 
 #include "apps/render/render.hpp"
 #include "proto/api.pb.h"
+#include "runtime/shown/trigger_words.hpp"
 
 #include <string>
 
@@ -18,8 +19,5 @@ std::string render_triggers(const proto::TriggersReply& x, unix_ms now);
 std::string render_trigger(const proto::TriggersReply::Item& x, unix_ms now);
 
 std::string render_firings(const proto::FiringsReply& x, unix_ms now);
-
-/// Describes a schedule in a few words.
-std::string schedule_text(const proto::Schedule& x);
 
 } // namespace coppice

@@ -3,6 +3,7 @@
 
 #include "gateway/api/handlers.hpp"
 
+#include "gateway/api/preconditions.hpp"
 #include "gateway/http/problem.hpp"
 #include "runtime/files/file_paths.hpp"
 #include "runtime/json/encoding.hpp"
@@ -18,6 +19,7 @@ const std::vector<route>& routes() {
     std::vector<route> xs;
     add_submit_routes(xs);
     add_task_routes(xs);
+    add_task_action_routes(xs);
     add_input_routes(xs);
     add_file_routes(xs);
     add_folder_routes(xs);
@@ -29,6 +31,7 @@ const std::vector<route>& routes() {
     add_service_routes(xs);
     add_regeneration_routes(xs);
     add_gateway_routes(xs);
+    add_preconditions(xs);
     return xs;
   }();
   return all;

@@ -42,9 +42,16 @@ std::string key_in_header(const call& x);
 /// Answers a submit of one task.
 http::response answer_submit(const call& x, const proto::Reply& reply);
 
+/// Reads the filters and the order of a list of tasks.
+result<proto::Request> ask_list(const call& x);
+
+/// Asks what a retry of the task in the path would do.
+result<proto::Request> ask_retry_preview(const call& x);
+
 /// The routes by subject.
 void add_submit_routes(std::vector<route>& xs);
 void add_task_routes(std::vector<route>& xs);
+void add_task_action_routes(std::vector<route>& xs);
 void add_input_routes(std::vector<route>& xs);
 void add_file_routes(std::vector<route>& xs);
 void add_folder_routes(std::vector<route>& xs);

@@ -8,6 +8,7 @@
 #include "runtime/text/duration.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/strings.hpp"
+#include "runtime/text/utf8.hpp"
 
 #include <algorithm>
 #include <string>
@@ -134,6 +135,7 @@ result<proto::Request> ask_events(const call& x) {
   events.set_before(before);
   events.set_limit(limit);
   events.set_node(std::string{x.parameter("node").value_or("")});
+  events.set_text(to_valid_utf8(trim(x.parameter("text").value_or(""), " \t")));
   for (auto& [name, value] : x.query) {
     if (name != "kind")
       continue;
@@ -170,7 +172,7 @@ void add_node_routes(std::vector<route>& xs) {
   xs.back().parameters = {{"stale"}};
   add("GET", "/v1/events", "listEvents", {ask_events, answer_events});
   xs.back().parameters
-    = {{"after"}, {"before"}, {"limit"}, {"kind", true}, {"node"}};
+    = {{"after"}, {"before"}, {"limit"}, {"kind", true}, {"node"}, {"text"}};
 }
 
 } // namespace coppice::api

@@ -54,6 +54,14 @@ struct question {
   proto::Request (*recall)(const proto::Request&) = nullptr;
 };
 
+/// Reads the object of an action, whose version the header If-Match may name.
+struct precondition {
+  result<proto::Request> (*ask)(const call&) = nullptr;
+  /// Finds the object in a reply that has `Shown`; without a version if it is
+  /// gone.
+  proto::Shown (*find)(const call&, const proto::Reply&) = nullptr;
+};
+
 /// An answer that the gateway gives without asking the cluster.
 struct own_answer {
   http::response (*answer)(const call&) = nullptr;
@@ -104,6 +112,7 @@ struct route {
   proto::TokenRole least = proto::VIEWER;
   /// Whether a link of `coppice login` is enough. The cluster checks it again.
   bool takes_links = false;
+  precondition object{};
 };
 
 /// Returns the whole API.

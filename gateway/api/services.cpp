@@ -42,7 +42,17 @@ result<proto::Request> ask_move(const call& x) {
   return request;
 }
 
-http::response answer_move(const call&, const proto::Reply& x) {
+template <bool Starts>
+result<proto::Request> ask_start_or_stop(const call& x) {
+  proto::Request request;
+  if (Starts)
+    request.mutable_service()->set_start(x.path.at("name"));
+  else
+    request.mutable_service()->set_stop(x.path.at("name"));
+  return request;
+}
+
+http::response answer_service_change(const call&, const proto::Reply& x) {
   return json(without_secrets(x.service().service()));
 }
 
@@ -62,9 +72,15 @@ void add_service_routes(std::vector<route>& xs) {
                 body_use::none,
                 streaming{open_service_output}});
   add("POST", "/v1/services/{name}/move", "moveService",
-      {ask_move, answer_move});
+      {ask_move, answer_service_change});
   xs.back().least = proto::OPERATOR;
   xs.back().parameters = {{"afresh"}};
+  add("POST", "/v1/services/{name}/start", "startService",
+      {ask_start_or_stop<true>, answer_service_change});
+  xs.back().least = proto::OPERATOR;
+  add("POST", "/v1/services/{name}/stop", "stopService",
+      {ask_start_or_stop<false>, answer_service_change});
+  xs.back().least = proto::OPERATOR;
 }
 
 } // namespace coppice::api

@@ -12,7 +12,7 @@ namespace coppice::http {
 
 namespace {
 
-constexpr std::array<std::pair<unsigned, std::string_view>, 35> names{{
+constexpr std::array<std::pair<unsigned, std::string_view>, 36> names{{
   {100, "Continue"},
   {101, "Switching Protocols"},
   {200, "OK"},
@@ -36,6 +36,7 @@ constexpr std::array<std::pair<unsigned, std::string_view>, 35> names{{
   {409, "Conflict"},
   {410, "Gone"},
   {411, "Length Required"},
+  {412, "Precondition Failed"},
   {413, "Content Too Large"},
   {415, "Unsupported Media Type"},
   {416, "Range Not Satisfiable"},

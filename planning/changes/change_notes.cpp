@@ -97,6 +97,11 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
       && !request.retry())
     out.push_back("it has ended; to run it again: coppice retry "
                   + to_string(x.id));
+  if (auto each = to_milliseconds(after.timeouts().attempt());
+      changes_option(request.change(), "timeout") && each.count() > 0
+      && !changes_option(request.change(), "attempt_timeout"))
+    out.push_back("each attempt is still stopped after " + format_duration(each)
+                  + "; that is the option attempt_timeout");
   if (changes_option(request.change(), "timeout"))
     if (auto note = note_run_timeout(view, x, after); !note.empty())
       out.push_back(note);

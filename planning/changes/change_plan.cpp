@@ -323,6 +323,37 @@ find_target_if_allowed(const table_view& view,
   return okay ? x : okay.error();
 }
 
+/// Refuses time limits that the task, or a running piece of it, has exceeded.
+result<> check_time_used(const table_view& view, const change_target& x,
+                         const proto::SpecChange& change, int64_t date_ms) {
+  std::vector rows{x.row};
+  if (x.row.has_job() && !x.row.job().flow()) {
+    rows.clear();
+    for (auto& lease : get_all_live(view))
+      if (parts_of(x.id, x.row).contains(lease.id))
+        rows.push_back(get_task(view, lease.id).value_or(proto::TaskRow{}));
+  }
+  auto time = get_time(view);
+  auto check = [&](const google::protobuf::Duration& limit,
+                   int64_t since_ms) -> result<> {
+    auto used = time.state_ms - since_ms + date_ms - time.date_ms;
+    if (auto ms = to_milliseconds(limit);
+        since_ms != 0 && ms.count() > 0 && ms.count() <= used)
+      return error{ec::conflict, "it has run for " + render_duration(used)
+                                   + ", so a limit of " + format_duration(ms)
+                                   + " would stop it at once"};
+    return ok();
+  };
+  auto& limits = change.values().timeouts();
+  for (auto& row : rows) {
+    if (!has_ended(row.state()))
+      COPPICE_TRY(check(limits.total(), row.first_leased_ms()));
+    if (row.state() == proto::LEASED)
+      COPPICE_TRY(check(limits.attempt(), row.leased_ms()));
+  }
+  return ok();
+}
+
 bool was_applied(const table_view& view, const proto::ChangeRequest& x) {
   auto id = parse_task_id(x.id());
   return id && !x.key().empty()
@@ -342,6 +373,8 @@ result<change_plan> plan_change(const table_view& view, proto::ChangeRequest x,
   }
   pin_start_time(*x.mutable_change()->mutable_values(), terms.date_ms);
   auto task = COPPICE_TRY(find_target_if_allowed(view, x));
+  if (x.keeps_running())
+    COPPICE_TRY(check_time_used(view, task, x.change(), terms.date_ms));
   auto& keys = x.change().options();
   // All changes take effect immediately, so a restart would only lose work.
   if (!keys.empty() && std::ranges::all_of(keys, applies_at_once))

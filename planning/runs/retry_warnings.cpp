@@ -4,7 +4,7 @@
 #include "planning/runs/retry_warnings.hpp"
 
 #include "planning/changes/change_target.hpp"
-#include "runtime/flow/flow_plan.hpp"
+#include "planning/runs/run_retries.hpp"
 #include "runtime/spec/spec_change.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/task/attempt_ref.hpp"
@@ -16,7 +16,6 @@
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
-#include <set>
 #include <utility>
 #include <vector>
 
@@ -148,22 +147,6 @@ std::vector<std::string> warn_of_new_definition(const table_view& view,
   definition_comparison comparison{view, spec.flow(), x};
   comparison.add_run(run, to_string(run), spec.flow().flow());
   return comparison.warnings();
-}
-
-/// Returns the positions of the jobs that `--only` or `--from` starts from
-/// scratch.
-/// @pre *x* names at least one job.
-std::set<uint32_t> jobs_to_rerun(const proto::Flow& flow,
-                                 const proto::RetryCommand& x) {
-  std::set<uint32_t> out{x.jobs().begin(), x.jobs().end()};
-  auto plan = order_jobs(flow);
-  if (!plan || x.how() == proto::ONLY_THESE)
-    return out;
-  auto is_rerun = [&](uint32_t job) { return out.contains(job); };
-  for (auto& job : plan.value().jobs)
-    if (*out.begin() < job.leading || std::ranges::any_of(job.after, is_rerun))
-      out.insert(static_cast<uint32_t>(job.place));
-  return out;
 }
 
 std::vector<std::string> warn_of_rerun_jobs(const table_view& view,

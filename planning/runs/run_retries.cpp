@@ -4,6 +4,7 @@
 #include "planning/runs/run_retries.hpp"
 
 #include "planning/runs/changed_jobs.hpp"
+#include "runtime/flow/flow_plan.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/message_text.hpp"
@@ -81,6 +82,27 @@ result<task_id> find_named_piece(const table_view& view, const task_id& job,
   return parts_of(job, *row).at(*number);
 }
 
+/// Turns BRANCH into ONLY_THESE. Jobs that have yet to start follow anyway.
+result<> expand_branch(const table_view& view, const task_id& run,
+                       const proto::TaskRow& row, proto::RetryCommand& out) {
+  auto spec = spec_reader{}.read(view, run);
+  if (!spec || out.jobs().empty() || !out.pieces().empty())
+    return error{ec::invalid_argument, "a branch begins with a whole job"};
+  auto& flow = spec->flow().flow();
+  for (auto place : jobs_to_rerun(flow, proto::RetryCommand{out})) {
+    auto job = get_task(view, parts_of(run, row).at(place));
+    if (job && job->state() == proto::LEASED)
+      return error{ec::conflict, "job "
+                                   + flow.jobs(static_cast<int>(place)).name()
+                                   + " is running; wait for it, or cancel it"};
+    if (job && has_ended(job->state()) && job->reason() != proto::LEFT_OUT
+        && !std::ranges::contains(out.jobs(), place))
+      out.add_jobs(place);
+  }
+  out.set_how(proto::ONLY_THESE);
+  return ok();
+}
+
 /// Adds the jobs and pieces that a request names.
 result<> add_named_jobs(const table_view& view, const task_id& run,
                         const auto& request, proto::RetryCommand& out) {
@@ -104,7 +126,8 @@ result<> add_named_jobs(const table_view& view, const task_id& run,
       = COPPICE_TRY(find_named_piece(view, parts_of(run, *row).at(place), job));
     set_retried_id(piece, *out.add_pieces());
   }
-  return ok();
+  return out.how() == proto::BRANCH ? expand_branch(view, run, *row, out)
+                                    : ok();
 }
 
 /// Returns the row of a run that may get another definition.
@@ -127,6 +150,19 @@ result<proto::TaskRow> find_renewable(const table_view& view,
 }
 
 } // namespace
+
+std::set<uint32_t> jobs_to_rerun(const proto::Flow& flow,
+                                 const proto::RetryCommand& x) {
+  std::set<uint32_t> out{x.jobs().begin(), x.jobs().end()};
+  auto plan = order_jobs(flow);
+  if (!plan || x.how() == proto::ONLY_THESE)
+    return out;
+  auto is_rerun = [&](uint32_t job) { return out.contains(job); };
+  for (auto& job : plan.value().jobs)
+    if (*out.begin() < job.leading || std::ranges::any_of(job.after, is_rerun))
+      out.insert(static_cast<uint32_t>(job.place));
+  return out;
+}
 
 result<proto::RetryCommand> plan_retry(const table_view& view,
                                        const proto::RetryRequest& x) {

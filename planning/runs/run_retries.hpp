@@ -9,11 +9,18 @@
 #include "storage/tables/table_view.hpp"
 
 #include <cstddef>
+#include <set>
 #include <string>
 
 // What the leader of a shard proposes and answers when users retry runs.
 
 namespace coppice {
+
+/// Returns the positions of the jobs that `--only` or `--from` starts from
+/// scratch.
+/// @pre *x* names at least one job.
+std::set<uint32_t> jobs_to_rerun(const proto::Flow& flow,
+                                 const proto::RetryCommand& x);
 
 /// Returns the command for a request, with the positions of the jobs it names.
 result<proto::RetryCommand> plan_retry(const table_view& view,

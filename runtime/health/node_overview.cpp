@@ -32,6 +32,7 @@ void add_to_fleet(proto::Fleet& out, const proto::Node& x) {
   out.set_healthy(out.healthy() + 1);
   out.set_slots(out.slots() + x.slots());
   out.set_leased(out.leased() + x.leased());
+  out.set_used_slots(out.used_slots() + x.used_slots());
   auto& sum = *out.mutable_resources();
   auto& own = x.resources();
   sum.set_ram_bytes(sum.ram_bytes() + own.ram_bytes());
@@ -46,6 +47,12 @@ void add_to_fleet(proto::Fleet& out, const proto::Node& x) {
 }
 
 } // namespace
+
+uint32_t slots_in_use(const proto::Node& x) {
+  // The node's own count lags behind, and leases include prefetched tasks.
+  return std::min(std::max(x.resources().promised_slots(), x.leased()),
+                  x.slots());
+}
 
 proto::Reply node_overview(proto::Reply list, proto::Reply work) {
   if (list.has_error())
@@ -64,6 +71,7 @@ proto::Reply node_overview(proto::Reply list, proto::Reply work) {
   out.clear_nodes();
   std::map<std::string, proto::Fleet> fleets;
   for (auto& [name, x] : nodes) {
+    x.set_used_slots(slots_in_use(x));
     if (!x.fleet().empty())
       add_to_fleet(fleets[x.fleet()], x);
     *out.add_nodes() = std::move(x);

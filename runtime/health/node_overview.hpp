@@ -7,6 +7,9 @@
 
 namespace coppice {
 
+/// Returns `Node.used_slots`.
+uint32_t slots_in_use(const proto::Node& x);
+
 /// Merges what is known about nodes.
 /// @param list Reply of the list of nodes.
 /// @param work Reply of the shards on the nodes that run tasks, or their error.

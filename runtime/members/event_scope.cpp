@@ -26,7 +26,7 @@ std::string product_that_ended(const proto::Event& x) {
 } // namespace
 
 bool is_visible_to(const proto::PersonRow& member, const proto::Event& x) {
-  if (x.kind() != proto::Event::NOTE)
+  if (x.kind() != proto::Event::NOTE && x.kind() != proto::Event::ACTION)
     return x.kind() != proto::Event::REGENERATION;
   return has_product(member, product_that_ended(x))
          || std::ranges::any_of(x.products(), [&](auto& product) {

@@ -44,6 +44,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kFlows:
     case kinds::kGet:
     case kinds::kHistory:
+    case kinds::kListAction: // Its requests are checked one by one.
     case kinds::kManagers:
     case kinds::kNodes:
     case kinds::kProducts:
@@ -71,6 +72,7 @@ member_rule member_rule_of(proto::Request::KindCase kind) {
     case kinds::kRegenerateTask:
     case kinds::kRemoveOutputs:
       return member_rule::stops_tasks;
+    case kinds::kPreviewRetry:
     case kinds::kRetry:
     case kinds::kRetryLatest:
       return member_rule::changes_tasks;

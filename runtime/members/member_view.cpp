@@ -35,6 +35,12 @@ proto::Task outline_of(const proto::Task& x) {
   out.set_tries(x.tries());
   out.set_submitted_ms(x.submitted_ms());
   out.set_changed_ms(x.changed_ms());
+  out.set_began_ms(x.began_ms());
+  out.set_ran_until_ms(x.ran_until_ms());
+  out.set_queued(x.queued());
+  out.set_paused(x.paused());
+  out.set_cancel_requested(x.cancel_requested());
+  out.set_node_silent(x.node_silent());
   if (x.has_pieces())
     out.mutable_pieces()->set_count(x.pieces().count());
   if (x.has_gang())
@@ -132,6 +138,12 @@ void censor_notes(const proto::PersonRow& member,
     keep_only(*x.mutable_regenerations()->mutable_regenerations(),
               [&](auto& row) { return services.contains(row.service()); });
   }
+  if (x.has_history())
+    keep_only(*x.mutable_history()->mutable_series(), [&](auto& y) {
+      constexpr std::string_view prefix = "service:";
+      return !y.of().starts_with(prefix)
+             || services.contains(y.of().substr(prefix.size()));
+    });
   if (x.has_environments())
     keep_only(*x.mutable_environments()->mutable_environments(),
               [&](auto& y) { return is_own_environment(member, y); });

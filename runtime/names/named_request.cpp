@@ -47,6 +47,8 @@ void visit_task_fields(proto::Request& x, const task_field_visitor& f) {
       return each(x.mutable_cancel());
     case proto::Request::kRetry:
       return each(x.mutable_retry());
+    case proto::Request::kPreviewRetry:
+      return each(x.mutable_preview_retry());
     case proto::Request::kHold:
       return each(x.mutable_hold());
     case proto::Request::kRetryLatest:
@@ -80,7 +82,8 @@ void visit_task_fields(proto::Request& x, const task_field_visitor& f) {
 proto::ResolveRequest::Choice choice_for(const proto::Request& x) {
   if (x.has_submit())
     return proto::ResolveRequest::UNFINISHED_OR_NEWEST;
-  if (x.has_retry() || x.has_retry_latest() || x.change().retry())
+  if (x.has_retry() || x.has_retry_latest() || x.has_preview_retry()
+      || x.change().retry())
     return proto::ResolveRequest::UNIQUE;
   return x.has_cancel() || x.has_hold() || x.has_change()
              || x.has_regenerate_task()

@@ -41,7 +41,8 @@ int count_tasks(const proto::Request& x) {
 /// Returns the effect of asking *x* again: that of its kind, unless its
 /// contents change that.
 request_effect effect_of(const proto::Request& x) {
-  if (x.journal().has_read())
+  if (x.journal().has_read()
+      || (x.has_list_action() && !x.list_action().has_as_of_ms()))
     return request_effect::none;
   if (x.token().change().has_created())
     return request_effect::confirmed;

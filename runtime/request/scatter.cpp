@@ -35,6 +35,7 @@ void add_id(proto::Request& to, const proto::Request& whole,
       return to.mutable_get()->add_ids(id);
     case proto::Request::kCancel:
       to.mutable_cancel()->set_now(whole.cancel().now());
+      to.mutable_cancel()->set_only_waiting(whole.cancel().only_waiting());
       return to.mutable_cancel()->add_ids(id);
     case proto::Request::kRetry:
       to.mutable_retry()->set_fresh(whole.retry().fresh());
@@ -141,6 +142,8 @@ std::vector<std::string> ids_of(const proto::Request& x) {
       return strings(x.cancel().ids());
     case proto::Request::kRetry:
       return strings(x.retry().ids());
+    case proto::Request::kPreviewRetry:
+      return strings(x.preview_retry().ids());
     case proto::Request::kHold:
       return strings(x.hold().ids());
     case proto::Request::kRetryLatest:
@@ -266,6 +269,11 @@ proto::Reply merge_lists(std::vector<proto::Reply> answers, uint32_t limit,
                           [](auto& x) { return x.list().has_total(); }))
     for (auto& x : answers)
       out.set_total(out.total() + x.list().total());
+  if (std::ranges::none_of(answers,
+                           [](auto& x) { return x.list().totals().empty(); }))
+    for (auto& x : answers)
+      for (auto& [state, count] : x.list().totals())
+        (*out.mutable_totals())[state] += count;
   for (auto& x : answers) {
     note_age(result, x);
     auto& page = *x.mutable_list();

@@ -177,8 +177,6 @@ std::string wish(const proto::Request& x) {
       return "regenerate " + x.regenerate().target();
     case proto::Request::kChangeFlows:
       return of_definitions(x.change_flows().change());
-    case proto::Request::kFire:
-      return "start trigger " + x.fire().name() + " by hand";
     case proto::Request::kPart:
       return of_part(x.part());
     default:

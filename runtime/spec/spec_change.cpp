@@ -117,18 +117,6 @@ bool is_same_option(std::string_view key, const proto::TaskSpec& x,
     paths_of(key), [&](auto path) { return is_same_field_at(x, y, path); });
 }
 
-std::string describe_option(std::string_view key, const proto::TaskSpec& x) {
-  if (auto part = x.exec().resources().milli_gpus(); key == "gpus" && part > 0)
-    return render_gpus(part);
-  std::string out;
-  for (auto path : paths_of(key))
-    if (auto text = describe_field_at(x, path); !text.empty())
-      out += (out.empty() ? "" : " ") + text;
-  if (out.size() > max_described_value)
-    return clean_utf8(out, max_described_value) + "...";
-  return out.empty() ? "unset" : clean_utf8(out, out.size());
-}
-
 /// Returns whether a JSON object has the field at *path*, in either spelling.
 bool has_json_field(std::string_view json, std::string_view path,
                     const google::protobuf::Descriptor& type) {
@@ -226,6 +214,18 @@ std::vector<std::string> changed_options(const proto::SpecChange& x,
         && std::ranges::count(out, key) == 0)
       out.push_back(key);
   return out;
+}
+
+std::string describe_option(std::string_view key, const proto::TaskSpec& x) {
+  if (auto part = x.exec().resources().milli_gpus(); key == "gpus" && part > 0)
+    return render_gpus(part);
+  std::string out;
+  for (auto path : paths_of(key))
+    if (auto text = describe_field_at(x, path); !text.empty())
+      out += (out.empty() ? "" : " ") + text;
+  if (out.size() > max_described_value)
+    return clean_utf8(out, max_described_value) + "...";
+  return out.empty() ? "unset" : clean_utf8(out, out.size());
 }
 
 std::string describe_change(const proto::SpecChange& x,

@@ -45,6 +45,9 @@ std::vector<std::string> changed_options(const proto::SpecChange& x,
                                          const proto::TaskSpec& before,
                                          const proto::TaskSpec& after);
 
+/// Returns the value of an option as users write it, or "unset".
+std::string describe_option(std::string_view key, const proto::TaskSpec& x);
+
 /// Describes those options on one line: "timeout 1h -> 2h, output a -> b".
 std::string describe_change(const proto::SpecChange& x,
                             const proto::TaskSpec& before,

@@ -109,7 +109,9 @@ void survey::ask_about_cluster() {
   open_.emplace_back().mutable_services();
   open_.emplace_back().mutable_regenerations();
   // All kinds, because to choose some the leader reads every event it has.
-  open_.emplace_back().mutable_events()->set_limit(most_events);
+  auto& events = *open_.emplace_back().mutable_events();
+  events.set_limit(most_events);
+  events.set_is_survey(true);
   open_.emplace_back().mutable_counts();
   auto& failed = *open_.emplace_back().mutable_list();
   static_cast<void>(select_failed(failed));

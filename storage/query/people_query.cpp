@@ -5,6 +5,8 @@
 
 #include "runtime/access/identity.hpp"
 #include "runtime/access/people.hpp"
+#include "runtime/access/token_rules.hpp"
+#include "runtime/event/event_data.hpp"
 #include "runtime/health/node_card.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/trigger/firing.hpp"
@@ -63,8 +65,21 @@ result<> check_name_is_free(const table_view& view,
   return ok();
 }
 
-void add_roles(const table_view& view, proto::PeopleReply& out) {
-  auto add = [&](const std::string& name, proto::TokenRole role) {
+std::string invitation_data(const proto::Identity& x) {
+  return make_event_data(
+    {{"invited", x.name()}, {"role", std::string{role_name(x.role())}}});
+}
+
+void add_roles(const table_view& view, const expiry_terms& terms,
+               proto::PeopleReply& out) {
+  auto& states = *out.mutable_states();
+  for (auto& row : out.people())
+    states[row.name()] = row.is_revoked() ? "revoked" : "not joined";
+  auto add = [&](const std::string& name, proto::TokenRole role, int64_t end) {
+    if (end != 0 && end <= terms.now_ms) {
+      states[name] = "expired";
+      return;
+    }
     auto& known = out.mutable_roles()->insert({name, role}).first->second;
     known = std::max(known, role);
   };
@@ -72,10 +87,24 @@ void add_roles(const table_view& view, proto::PeopleReply& out) {
   for (auto& row : get_credentials(view))
     if (auto& x = row.holder();
         x.kind() == proto::Identity::CLIENT && !is_revoked(trust, x))
-      add(x.name(), x.role());
+      add(x.name(), x.role(), row.expires_ms());
   for (auto& row : get_tokens(view))
     if (row.holder().empty())
-      add(row.name(), row.role());
+      add(row.name(), row.role(), row.expires_ms());
+  // Only the manager that made an invitation has it, but all have its event.
+  for_each_event(view, 0, [&](const proto::Event& x) {
+    if (!x.name().empty() || x.data().empty()
+        || x.at_ms() + terms.invitation_life.count() <= terms.now_ms)
+      return true;
+    proto::Identity who;
+    who.set_name(event_value(x.data(), "invited"));
+    who.set_since_ms(x.at_ms());
+    if (!who.name().empty() && !is_revoked(trust, who))
+      states[who.name()] = "invited as " + event_value(x.data(), "role");
+    return true;
+  });
+  for (auto& [name, role] : out.roles())
+    states[name] = std::string{role_name(role)};
 }
 
 bool has_member_workers(const table_view& view) {

@@ -25,8 +25,19 @@ result<> check_only_tls(const table_view& view);
 result<> check_name_is_free(const table_view& view,
                             const proto::PersonCommand& x);
 
-/// Sets `PeopleReply.roles`.
-void add_roles(const table_view& view, proto::PeopleReply& out);
+/// Returns the data of the event that records the invitation of a client.
+std::string invitation_data(const proto::Identity& x);
+
+/// What decides whether tokens, credentials and invitations have expired.
+struct expiry_terms {
+  int64_t now_ms = 0;
+  std::chrono::milliseconds invitation_life;
+};
+
+/// Sets `roles` and `states`.
+/// @pre *out* has the `people`.
+void add_roles(const table_view& view, const expiry_terms& terms,
+               proto::PeopleReply& out);
 
 /// Returns whether a healthy worker can run the tasks of members.
 bool has_member_workers(const table_view& view);

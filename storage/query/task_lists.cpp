@@ -61,7 +61,7 @@ bool selected(const table_view& view, const proto::ListRequest& what,
 bool is_about(const proto::Task& x, std::string_view text) {
   for (auto* said :
        {&x.id(), &x.product(), &x.name(), &x.piece_name(), &x.command(),
-        &x.progress().message(), &x.error().message(), &x.cause()})
+        &x.node(), &x.progress().message(), &x.error().message(), &x.cause()})
     if (mentions(*said, text))
       return true;
   return std::ranges::any_of(x.parameters(), [&](auto& y) {
@@ -278,12 +278,15 @@ void list_jobs(const table_view& view, const task_id& run,
   if (!jobs)
     return;
   auto ids = parts_of(run, row);
+  auto product = get_product(view, run.product).value_or(proto::ProductRow{});
   auto begin = after >= ids.first ? after.sequence - ids.first.sequence + 1 : 0;
   for (auto place = begin; place < ids.count; ++place) {
     auto id = ids.at(place);
     auto known = get_task(view, id);
     auto task = known ? assemble(view, id, *known) : jobs->unreached(row);
     task.set_id(to_string(id));
+    task.set_product(product.name());
+    task.set_parent(to_string(run));
     jobs->describe(static_cast<uint32_t>(place), task);
     if (known)
       run_jobs::reopen(row, *known, task);
@@ -425,6 +428,21 @@ std::optional<uint64_t> count_all_tasks(const table_view& view) {
         proto::CANCELLED, proto::TIMED_OUT, proto::SKIPPED})
     out += count_indexed(view, state_term(state));
   return out;
+}
+
+void add_totals(const table_view& view, const proto::ListRequest& what,
+                proto::ListReply& out) {
+  if (!count_all_tasks(view))
+    return;
+  auto product = find_wanted(view, what);
+  for (auto [name, state] : {std::pair{"waiting", proto::WAITING},
+                             {"running", proto::LEASED},
+                             {"succeeded", proto::SUCCEEDED},
+                             {"failed", proto::FAILED},
+                             {"failed", proto::TIMED_OUT},
+                             {"cancelled", proto::CANCELLED}})
+    (*out.mutable_totals())[name]
+      += product ? count_indexed(view, state_term(state), *product) : 0;
 }
 
 void list_newest_tasks(const table_view& view, const proto::ListRequest& what,

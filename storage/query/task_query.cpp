@@ -45,7 +45,8 @@ proto::Attempt open_attempt(const table_view& view, const proto::TaskRow& row) {
     x.set_node(node->name());
   x.set_incarnation(row.incarnation());
   x.set_leased_ms(to_date(view, row.leased_ms()));
-  x.set_outcome(proto::LEASED);
+  // The round of a job or run is leased to the group itself.
+  x.set_outcome(row.has_job() ? proto::RUNNING : proto::LEASED);
   x.set_ram_bytes(row.ram_bytes());
   return x;
 }
@@ -61,6 +62,7 @@ void copy_row(const table_view& view, const proto::TaskRow& row,
   // A task also counts as paused if a job or run that contains it is paused.
   out.set_paused(row.paused()
                  || (row.due_ms() == never_due_ms && !row.has_dependencies()));
+  out.set_paused_with_parent(out.paused() && !row.paused());
   if (row.has_dependencies() && row.state() == proto::WAITING)
     out.set_reason(proto::DEPENDENCIES);
   out.set_queued(row.job().queued_ms() != 0);
@@ -163,6 +165,8 @@ void add_latest(const table_view& view, const task_id& id,
     return;
   if (!is_active)
     *out.mutable_progress() = last->progress();
+  if (row.cancel_requested() && last->ended_ms() < out.changed_ms())
+    out.set_ran_until_ms(last->ended_ms());
   if (last->has_error())
     *out.mutable_error() = last->error();
   out.set_exit_status(last->exit_status());
@@ -251,6 +255,7 @@ void add_inherited_dependencies(const table_view& view, task_id id,
   if (!holds_parts_back(row))
     return;
   out.set_paused(is_paused);
+  out.set_paused_with_parent(is_paused && out.paused_with_parent());
   if (out.reason() != proto::NEEDS_APPROVAL)
     out.set_reason(proto::DEPENDENCIES);
   add_dependencies(view, id, out);

@@ -65,6 +65,10 @@ void list_newest_tasks(const table_view& view, const proto::ListRequest& what,
 /// index lacks some.
 std::optional<uint64_t> count_all_tasks(const table_view& view);
 
+/// Sets `ListReply.totals`, unless the index lacks some tasks.
+void add_totals(const table_view& view, const proto::ListRequest& what,
+                proto::ListReply& out);
+
 /// A leased attempt, as a leader needs to know it.
 struct lease_view {
   task_id task;

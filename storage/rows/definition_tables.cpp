@@ -32,6 +32,8 @@ constexpr std::string_view key_of(definition_count x) {
       return "events";
     case definition_count::backlog_bytes:
       return "backlog_bytes";
+    case definition_count::actions:
+      return "actions";
   }
   return "";
 }

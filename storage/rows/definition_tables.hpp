@@ -71,6 +71,8 @@ enum class definition_count : uint8_t {
   events,
   /// Approximate size of all backlogs.
   backlog_bytes,
+  /// Number of actions that are kept; from format 29 on.
+  actions,
 };
 
 uint64_t get_count(const table_view& view, definition_count what);

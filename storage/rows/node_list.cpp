@@ -7,7 +7,6 @@
 #include "storage/rows/node_list_rows.hpp"
 
 #include <algorithm>
-#include <deque>
 
 namespace coppice {
 
@@ -62,7 +61,13 @@ void erase_list_row(table_view& view, std::string_view node) {
 // -- events -------------------------------------------------------------------
 
 void put_event(table_view& view, const proto::Event& x) {
-  put_message(view, table::event, to_bytes(x.number()), x);
+  put_message(view,
+              x.kind() == proto::Event::ACTION ? table::action : table::event,
+              to_bytes(x.number()), x);
+}
+
+void erase_action(table_view& view, uint64_t number) {
+  view.erase(table::action, to_bytes(number));
 }
 
 void erase_event(table_view& view, uint64_t number) {
@@ -71,51 +76,59 @@ void erase_event(table_view& view, uint64_t number) {
 
 std::vector<proto::Event> get_events(const table_view& view, uint64_t after,
                                      uint32_t limit) {
-  std::vector<proto::Event> out;
-  auto last = get_node_list_head(view).last_event;
-  if (last <= after)
-    return out;
-  auto first = last - std::min<uint64_t>(limit, last - after);
-  auto add = [&out](auto& x) {
-    out.push_back(x);
-    return true;
-  };
-  for_each_event(view, first, add);
-  if (first == after || out.size() >= limit)
-    return out;
-  // A restore has left a gap in the numbers.
-  out.clear();
-  for_each_event(view, after, add);
-  auto surplus = out.size() - std::min<size_t>(limit, out.size());
-  out.erase(out.begin(), out.begin() + static_cast<ptrdiff_t>(surplus));
-  return out;
+  return find_events(view, {.after = after, .limit = limit},
+                     [](auto&) { return true; });
 }
 
 std::vector<proto::Event>
-find_events(const table_view& view, uint64_t after, uint64_t before,
-            uint32_t limit,
+find_events(const table_view& view, const event_range& range,
             const std::function<bool(const proto::Event&)>& is_wanted) {
-  std::deque<proto::Event> out;
-  for_each_event(view, after, [&](auto& x) {
-    if (before != 0 && x.number() >= before)
-      return false;
-    if (is_wanted(x))
-      out.push_back(x);
-    if (out.size() > limit)
-      out.pop_front();
-    return true;
-  });
-  return {out.begin(), out.end()};
+  std::vector<proto::Event> out;
+  auto last = get_node_list_head(view).last_event;
+  if (range.before != 0)
+    last = std::min(last, range.before - 1);
+  // A cursor moves only forward, so read ever longer spans from the end.
+  for (uint64_t span = range.limit;
+       last > range.after && out.size() < range.limit; span *= 2) {
+    auto first = last - std::min(span, last - range.after);
+    auto add = [&](auto& x) {
+      if (x.number() <= last && is_wanted(x))
+        out.push_back(x);
+      return x.number() < last;
+    };
+    for_each_event(view, first, add);
+    if (range.with_actions)
+      for_each_action(view, first, add);
+    last = first;
+  }
+  std::ranges::sort(out, {}, &proto::Event::number);
+  if (out.size() > range.limit)
+    out.erase(out.begin(), out.end() - range.limit);
+  return out;
 }
 
-void for_each_event(const table_view& view, uint64_t after,
-                    const std::function<bool(const proto::Event&)>& fun) {
-  table_cursor cursor{view, table::event};
+namespace {
+
+void for_each_event_in(const table_view& view, table where, uint64_t after,
+                       const std::function<bool(const proto::Event&)>& fun) {
+  table_cursor cursor{view, where};
   for (auto row = cursor.seek(to_bytes(after + 1)); row; row = cursor.next()) {
-    auto x = decode<proto::Event>(view, table::event, row->first, row->second);
+    auto x = decode<proto::Event>(view, where, row->first, row->second);
     if (!x || !fun(*x))
       return;
   }
+}
+
+} // namespace
+
+void for_each_event(const table_view& view, uint64_t after,
+                    const std::function<bool(const proto::Event&)>& fun) {
+  for_each_event_in(view, table::event, after, fun);
+}
+
+void for_each_action(const table_view& view, uint64_t after,
+                     const std::function<bool(const proto::Event&)>& fun) {
+  for_each_event_in(view, table::action, after, fun);
 }
 
 std::vector<std::string> get_present_managers(const table_view& view) {

@@ -44,23 +44,34 @@ void put_list_row(table_view& view, const node_entry& x);
 
 void erase_list_row(table_view& view, std::string_view node);
 
-/// Appends an event.
-/// @param x Must have the next number.
+/// Stores an event. Actions have their own table, and share the numbers.
 void put_event(table_view& view, const proto::Event& x);
 
 void erase_event(table_view& view, uint64_t number);
+
+void erase_action(table_view& view, uint64_t number);
 
 /// Returns the last events after number *after*, at most *limit*, in order.
 std::vector<proto::Event> get_events(const table_view& view, uint64_t after,
                                      uint32_t limit);
 
-/// Returns the last wanted events after number *after* and before number
-/// *before*, at most *limit*, in order.
-/// @param before 0 means no upper bound.
+/// The last *limit* events between two numbers.
+struct event_range {
+  uint64_t after = 0;
+  /// 0 means no upper bound.
+  uint64_t before = 0;
+  uint32_t limit = 0;
+  bool with_actions = true;
+};
+
+/// Returns the wanted events of a range, in order.
 std::vector<proto::Event>
-find_events(const table_view& view, uint64_t after, uint64_t before,
-            uint32_t limit,
+find_events(const table_view& view, const event_range& range,
             const std::function<bool(const proto::Event&)>& is_wanted);
+
+/// Like `for_each_event`, for the actions that it leaves out.
+void for_each_action(const table_view& view, uint64_t after,
+                     const std::function<bool(const proto::Event&)>& fun);
 
 /// Calls *fun* for the events after number *after*, in order, until it returns
 /// false.

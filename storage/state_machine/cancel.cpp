@@ -108,6 +108,15 @@ void cancel_unapproved(context ctx, const task_id& id,
   cancel(ctx, id, false, proto::NOT_APPROVED, out);
 }
 
+/// Cancels a task unless it has started.
+void cancel_waiting(context ctx, const task_id& id,
+                    proto::CancelOutcome::Item& out) {
+  if (auto row = load_task(ctx, id); row && row->state() == proto::LEASED)
+    return set_error(*out.mutable_error(), ec::conflict,
+                     "task " + to_string(id) + " has started meanwhile");
+  cancel(ctx, id, false, proto::CANCEL_REQUESTED, out);
+}
+
 /// Suggests what a user can do with a task that has succeeded.
 const char* hint_for(const proto::TaskRow& row) {
   if (row.job().flow() || row.in_run())
@@ -372,7 +381,10 @@ void apply_cancel(context ctx, const proto::CancelCommand& command,
                ? command.reason()
                : proto::CANCEL_REQUESTED;
   for (auto& id : command.ids())
-    cancel(ctx, to_id(id), command.now(), why, *outcome.add_items());
+    if (command.only_waiting())
+      cancel_waiting(ctx, to_id(id), *outcome.add_items());
+    else
+      cancel(ctx, to_id(id), command.now(), why, *outcome.add_items());
   sign_all(ctx, command, outcome, proto::TaskAction::CANCELLED);
 }
 

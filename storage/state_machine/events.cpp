@@ -59,6 +59,58 @@ void keep_event_key(context ctx, const proto::NoteCommand& x, uint64_t event) {
   put_event_key(ctx.view, x.key(), {event, ctx.now_ms});
 }
 
+/// Adds the tasks of *x* to a recent action with the same key, if there is one.
+/// @returns The number of that action, or 0.
+uint64_t extend_action(table_view& view, const proto::NoteCommand& x) {
+  constexpr uint64_t searched_events = 100;
+  auto last = get_node_list_head(view).last_event;
+  proto::Event known;
+  for_each_action(view, last - std::min(last, searched_events), [&](auto& y) {
+    if (y.key() == x.key() && y.by() == x.by())
+      known = y;
+    return known.number() == 0;
+  });
+  if (known.number() == 0)
+    return 0;
+  known.set_more(known.more() + 1 + x.more());
+  for (auto& product : x.products())
+    if (!std::ranges::contains(known.products(), product))
+      known.add_products(product);
+  put_event(view, known);
+  return known.number();
+}
+
+/// Actions are counted separately, so that they push no other event out.
+uint64_t write_action(context ctx, const proto::NoteCommand& x) {
+  if (auto known = x.key().empty() ? 0 : extend_action(ctx.view, x))
+    return known;
+  auto head = get_node_list_head(ctx.view);
+  proto::Event event;
+  event.set_number(++head.last_event);
+  event.set_at_ms(ctx.date_ms);
+  event.set_kind(proto::Event::ACTION);
+  event.set_text(x.text());
+  event.set_key(x.key());
+  event.set_by(x.by());
+  event.set_task(x.task());
+  event.set_more(x.more());
+  *event.mutable_products() = x.products();
+  put_event(ctx.view, event);
+  put_node_list_head(ctx.view, head);
+  auto count = get_count(ctx.view, definition_count::actions);
+  if (count < max_events) {
+    put_count(ctx.view, definition_count::actions, count + 1);
+    return event.number();
+  }
+  uint64_t oldest = 0;
+  for_each_action(ctx.view, 0, [&](auto& first) {
+    oldest = first.number();
+    return false;
+  });
+  erase_action(ctx.view, oldest);
+  return event.number();
+}
+
 } // namespace
 
 uint64_t write_event(context ctx, proto::Event event) {
@@ -105,6 +157,8 @@ void apply_note(context ctx, const proto::NoteCommand& command,
       || command.data().size() > max_event_data)
     return set_error(*outcome.mutable_error(), ec::invalid_argument,
                      "the event violates a limit on name, key or data");
+  if (command.is_action())
+    return outcome.set_number(write_action(ctx, command));
   if (counts_managers)
     put_present_managers(
       ctx.view, {command.managers().begin(), command.managers().end()});

@@ -123,6 +123,8 @@ const char* to_string(table x) noexcept {
       return "reuse";
     case table::piece_name:
       return "piece_name";
+    case table::action:
+      return "action";
   }
   return "unknown";
 }

@@ -71,11 +71,12 @@ enum class table : uint8_t {
   work,
   reuse,
   piece_name,
+  action,
 };
 
 /// Number of tables.
 /// @relates table
-inline constexpr size_t table_count = 58;
+inline constexpr size_t table_count = 59;
 
 /// @relates table
 inline constexpr size_t to_index(table x) noexcept {

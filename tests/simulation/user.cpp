@@ -154,7 +154,11 @@ private:
     self_.has_intervened = true;
     proto::Request request;
     request.mutable_cancel()->add_ids(self_.id);
-    send(request);
+    request.mutable_cancel()->set_only_waiting(percent(25));
+    auto reply = send(request);
+    for (auto& item : reply.cancel().items())
+      require(!request.cancel().only_waiting() || item.state() != proto::LEASED,
+              30, self_.number, "a cancel of a waiting task has stopped it");
   }
 
   void hold(bool resumes) {

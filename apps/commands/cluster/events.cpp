@@ -61,12 +61,13 @@ result<action> prepare_events(const arguments& args) {
 
 const command events_command_info{
   .name = "events",
-  .brief = "show what happened to the nodes of the cluster",
+  .brief = "show what happened in the cluster, and who did it",
   .synopsis = "[options]",
   .text
-  = "Shows when nodes registered, left or went down (and why), what users did\n"
-    "to them, and the outcome of regenerations (planned restarts). The newest\n"
-    "event is printed last. The cluster keeps the last 10,000 events.\n"
+  = "Shows when nodes registered, left or went down (and why), the outcome of\n"
+    "regenerations (planned restarts), and what users did, except submitting\n"
+    "tasks. The newest event is printed last. The cluster keeps the last\n"
+    "10,000 actions on tasks and runs, and the last 10,000 other events.\n"
     "\n"
     "Example: coppice events --last 100\n"
     "         coppice events --follow --json\n",

@@ -143,6 +143,7 @@ exit_code change_options(context& ctx, const proto::ChangeRequest& what,
       code = own;
   };
   local_inputs files;
+  auto command_key = stable_hash(make_idempotency_key());
   // The first answer shows that there is a connection to send the others on.
   for (size_t at = 0, n = 1; at < ids.size() && !stops_the_rest(code);
        n = max_begun_changes) {
@@ -150,6 +151,7 @@ exit_code change_options(context& ctx, const proto::ChangeRequest& what,
     for (auto end = std::min(at + n, ids.size());
          at < end && !stops_the_rest(code); ++at) {
       proto::Request request;
+      request.set_command_key(command_key);
       auto& x = *request.mutable_change() = what;
       x.set_key(make_idempotency_key());
       x.set_id(ids[at]);

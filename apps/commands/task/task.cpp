@@ -43,6 +43,7 @@ exit_code show_some(context& ctx, std::span<const std::string> ids,
                     task_order how, const char*& gap) {
   proto::Request request;
   request.set_stale(how.stale);
+  request.set_wants_waits(true);
   request.mutable_get()->mutable_ids()->Add(ids.begin(), ids.end());
   request.mutable_get()->set_full(true);
   auto code = exit_code::success;

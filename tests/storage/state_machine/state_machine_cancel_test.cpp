@@ -35,6 +35,18 @@ CAF_TEST(a queued task is cancelled at once) {
   CAF_CHECK(attempts(id).empty());
 }
 
+CAF_TEST(a cancel of waiting tasks spares those that have started) {
+  auto started = leased_task();
+  auto waiting = submit().id();
+  proto::Command x;
+  x.mutable_cancel()->set_only_waiting(true);
+  *x.mutable_cancel()->add_ids() = started;
+  *x.mutable_cancel()->add_ids() = waiting;
+  CAF_CHECK_EQUAL(run(x).cancel().items(0).error().code(), code(ec::conflict));
+  CAF_CHECK(!row(started).cancel_requested());
+  CAF_CHECK_EQUAL(row(waiting).state(), proto::CANCELLED);
+}
+
 CAF_TEST(a task in a pause is cancelled at once) {
   auto id = leased_task();
   finish(id, 1, proto::FAILED);

@@ -185,4 +185,41 @@ CAF_TEST(only the last events are kept and those that triggers still need) {
   CAF_CHECK(oldest_kept(counts_format, 3) == 6);
 }
 
+CAF_TEST(actions push out only other actions) {
+  enter("a", 9);
+  proto::Command x;
+  x.mutable_definition()->set_handled_event(1);
+  m.run(x);
+  x.mutable_note()->set_text("cancel task 1.1.1");
+  x.mutable_note()->set_is_action(true);
+  for (auto i = 0; i < 10'005; ++i)
+    m.run(x);
+  enter("b", 9);
+  auto xs = events(0, 20'000);
+  CAF_REQUIRE_EQUAL(xs.size(), 10'002u);
+  CAF_CHECK(xs[0].node() == "a" && xs[1].number() == 7);
+  CAF_CHECK_EQUAL(xs.back().node(), "b");
+  auto others = read([](auto& view) {
+    return find_events(view, {.limit = 2, .with_actions = false},
+                       [](auto&) { return true; });
+  });
+  CAF_CHECK(others.size() == 2 && others[0].node() == "a");
+}
+
+CAF_TEST(the requests of one command are one action) {
+  proto::Command x;
+  auto& note = *x.mutable_note();
+  note.set_text("cancel task 1.1.1");
+  note.set_is_action(true);
+  note.set_key("7 cancel task");
+  note.set_more(999);
+  for (auto* by : {"ann", "bo", "ann"}) {
+    note.set_by(by);
+    m.run(x);
+  }
+  auto xs = events(0, 10);
+  CAF_REQUIRE_EQUAL(xs.size(), 2u);
+  CAF_CHECK(xs[0].more() == 1'999 && xs[1].more() == 999);
+}
+
 CAF_TEST_FIXTURE_SCOPE_END()
