@@ -16,6 +16,8 @@ import { count } from './words.js';
 const blockLines = 200;
 // If more lines than this match, only the matches near the current one are highlighted.
 const maxHighlightedLines = 1000;
+// With more lines, the browser lays out only those near the view.
+const maxLaidOutLines = 15_000;
 
 /** @param {Line} line @param {RegExp | null} pattern @param {boolean} isCurrent */
 function drawLine(line, pattern, isCurrent) {
@@ -27,8 +29,12 @@ function drawLine(line, pattern, isCurrent) {
 /** @param {{lines: Line[], pattern: RegExp | null, current?: number}} props */
 function Block({ lines, pattern, current }) {
   const stamps = lines.reduce((n, x) => n + x.stamp, 0);
-  return useMemo(() => html`<div>${lines.flatMap((x) => drawLine(x, pattern, x.number === current))}</div>`,
-    [lines[0], lines.length, stamps, pattern, current]);
+  const draw = () => (pattern || lines.some((x) => x.spans.some((y) => y.style))
+    ? lines.flatMap((x) => drawLine(x, pattern, x.number === current))
+    : `${lines.map((x) => x.text).join('\n')}\n`);
+  // The browser lays out a block only when it is near the view, and assumes this height until then.
+  const style = { containIntrinsicBlockSize: `auto ${1.5 * lines.length}em` };
+  return useMemo(() => html`<div style=${style}>${draw()}</div>`, [lines[0], lines.length, stamps, pattern, current]);
 }
 
 /** @param {number} line */
@@ -84,10 +90,13 @@ function Lines({ lines, search: { pattern, found, current } }) {
     if (match) box.current.scrollTop = match.offsetTop - box.current.clientHeight / 2;
   }, [current, pattern]);
   const near = blockOf(current ?? -1);
-  return html`<div class="output" ref=${box} onScroll=${onScroll} tabindex="0" role="region" aria-label="Output">
+  const blocks = useMemo(() => inBlocks(lines).map(([n, xs]) => html`<${Block} key=${n} lines=${xs}
+    current=${n === near ? current : undefined}
+    pattern=${found && (found <= maxHighlightedLines || n === near) ? pattern : null} />`), [lines, pattern, current]);
+  return html`<div class="output ${lines.length > maxLaidOutLines ? 'huge' : ''}" ref=${box} onScroll=${onScroll}
+      tabindex="0" role="region" aria-label="Output">
     ${lines[0]?.number > 0 && html`<div class="gap">Earlier lines are left out here: the download has them</div>`}
-    ${inBlocks(lines).map(([n, xs]) => html`<${Block} key=${n} lines=${xs} current=${n === near ? current : undefined}
-      pattern=${found && (found <= maxHighlightedLines || n === near) ? pattern : null} />`)}</div>`;
+    ${blocks}</div>`;
 }
 
 /** @type {Line[]} */

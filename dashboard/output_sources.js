@@ -3,7 +3,7 @@
 
 // Reads the output of tasks and services into a terminal.
 import { useEffect, useMemo, useState } from './base.js';
-import { askBytes, pause, useVisible } from './api.js';
+import { askBytes, isRefusal, pause, useVisible } from './api.js';
 import { Terminal } from './terminal.js';
 import { bytes } from './words.js';
 
@@ -91,9 +91,6 @@ function useReading(read, onError, inputs) {
     return () => over.abort();
   }, [isVisible, ...inputs]);
 }
-
-/** @param {Error & {status?: number}} why */
-const isRefusal = ({ status = 0 }) => status >= 400 && status < 500;
 
 /** @param {string} path @param {boolean} isLive @returns {Shown} */
 export function useTaskOutput(path, isLive) {

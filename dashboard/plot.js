@@ -124,11 +124,13 @@ export function History({ series = [], cuts = [], limit = 0 }) {
   const lines = cutsOf(cuts, vital.name, instance).filter((y) => y.at >= times[0]);
   if (vital.growthPerHour) lines.push({ ...lineOf(times.at(-1), vital), isNow: true });
   const tab = (name, isOn, f) => html`<button class="link" aria-pressed=${isOn} onClick=${f}>${name}</button>`;
-  const most = vital.limit || (vital.name === 'memory' ? limit : 0);
+  const cap = vital.limit || (vital.name === 'memory' ? limit : 0);
+  // A distant limit, such as the memory of the machine, would press the line to the axis.
+  const most = cap === limit || cap < 10 * Math.max(...x.values.slice(from)) ? cap : 0;
   return html`<${Section} title=${nameOf(x)} more=${html`<span class="choice">
       ${series.map((y) => tab(nameOf(y), y === x, () => choose(nameOf(y))))} |
       ${tab('10 minutes', !long, () => setLong(false))}${tab('a day', long, () => setLong(true))}</span>`}>
     <${TimePlot} key=${nameOf(x)} times=${times} values=${x.values.slice(from)} limit=${most} cuts=${lines}
       say=${saying[vital.unit] ?? count} label="${nameOf(x)} over time" />
-    <p class="inside soft">Red: limit. Dashed: prediction of the ageing model. Green: regenerations.</p><//>`;
+    <p class="inside soft">Red: limit, if it is near. Dashed: predicted ageing. Green: regenerations.</p><//>`;
 }

@@ -1,50 +1,64 @@
 // SPDX-FileCopyrightText: 2026 The Coppice contributors
 // SPDX-License-Identifier: BSD-3-Clause
 
-// A list of any length: only visible rows are part of the page.
-import { html, useEffect, useLayoutEffect, useRef, useState } from './base.js';
+// The table of all lists, with their tabs, filters and pages.
+import { html } from './base.js';
+import { Empty } from './parts.js';
+import { linkWith, setFilter } from './route.js';
 
-const margin = 12;
-const steps = { ArrowDown: 1, j: 1, ArrowUp: -1, k: -1 };
+/** @typedef {import('./words.js').Json} Json */
 
-/// @param rows The rows loaded so far.
-/// @param row Renders a row; its key and link are `id` and `href(x)`.
-/// @param more Called when the user nears the end; absent: the list is complete.
-/// @param seen Called with the visible rows when they change.
-export function LongList({ rows, row, href, more, seen, head, label }) {
-  const box = useRef();
-  const [at, setAt] = useState({ top: 0, height: 600, row: 29 });
-  const measure = () => {
-    const x = box.current;
-    const size = parseFloat(getComputedStyle(x).getPropertyValue('--row')) || 29;
-    setAt({ top: x.scrollTop, height: x.clientHeight, row: size });
-  };
-  useLayoutEffect(() => {
-    const watcher = new ResizeObserver(measure);
-    watcher.observe(box.current);
-    return () => watcher.disconnect();
-  }, []);
-  const first = Math.max(0, Math.floor(at.top / at.row) - margin);
-  const last = Math.min(rows.length, Math.ceil((at.top + at.height) / at.row) + margin);
-  useEffect(() => { seen?.(rows.slice(first, last)); }, [first, last, rows]);
-  useEffect(() => { if (more && last + 200 > rows.length) more(); }, [last, rows, more]);
-  const move = (event) => {
-    const step = steps[event.key];
-    if (!step || !event.target.dataset.row) return;
-    event.preventDefault();
-    const next = box.current.querySelector(`[data-row="${Number(event.target.dataset.row) + step}"]`);
-    next?.focus();
-    next?.scrollIntoView({ block: 'nearest' });
-  };
-  return html`<div class="long" ref=${box} onScroll=${measure} onKeyDown=${move} role="table" aria-label=${label}
-      aria-rowcount=${rows.length}>
-    <div class="row head" role="row">${head}</div>
-    <div class="space" style=${{ height: `${rows.length * at.row}px` }}>
-      <div style=${{ transform: `translateY(${first * at.row}px)` }}>
-        ${rows.slice(first, last).map((x, i) => html`
-          <a class="row" role="row" key=${x.id} href=${href(x)} data-row=${first + i}
-            aria-rowindex=${first + i + 1}>${row(x)}</a>`)}
-      </div>
-    </div>
-  </div>`;
+/**
+ * Heading, content of a cell, and classes. On a phone, the cells of a row wrap: "wide" ones are left out, and "num"
+ * ones get their heading as a label.
+ * @typedef {[unknown, (x: Json, index: number) => unknown, string?]} Column
+ */
+
+/** @type {Record<string, string>} */
+const steps = { ArrowDown: 'next', j: 'next', ArrowUp: 'previous', k: 'previous' };
+
+/** Moves the focus to the first link of another row. @param {Json} event */
+function moveFocus(event) {
+  if (!steps[event.key] || !event.target.matches('a')) return;
+  event.preventDefault();
+  event.target.closest('tr')[`${steps[event.key]}ElementSibling`]?.querySelector('a')?.focus();
 }
+
+/**
+ * @param {{columns: (Column | false | undefined)[], rows?: Json[] | null, keyOf?: (x: Json) => unknown, empty?: string,
+ *   below?: (x: Json) => unknown}} props Without *rows*, it is loading. *below* returns a line below a row.
+ */
+export function Table({ columns, rows, keyOf = (x) => x.id, empty, below }) {
+  if (!rows) return null;
+  if (!rows.length) return empty && html`<${Empty}>${empty}<//>`;
+  const all = columns.filter((x) => x !== false && x !== undefined && x !== null);
+  const row = (/** @type {Json} */ x, /** @type {number} */ i) => [
+    html`<tr key=${keyOf(x) ?? i}>${all.map(([head, cell, look]) => html`
+      <td class=${look} data-label=${(typeof head === 'string' && head) || null}>
+        ${cell(x, i) || null}</td>`)}</tr>`,
+    below?.(x) && html`<tr key="below ${keyOf(x) ?? i}" class="below"><td colspan=${all.length}>${below(x)}</td></tr>`];
+  return html`<div class="wrap"><table class="list" onKeyDown=${moveFocus}>
+    ${all.some(([head]) => head) && html`<thead><tr>${all.map(([head, , look]) => html`
+      <th class=${look}>${head}</th>`)}</tr></thead>`}
+    <tbody>${rows.flatMap(row)}</tbody></table></div>`;
+}
+
+/** A link that sets parameters of the address. @param {{to: Json, isOn: boolean, children: unknown}} props */
+export const Tab = ({ to, isOn, children }) => html`
+  <a href=${linkWith(to)} aria-current=${isOn ? 'true' : null}>${children}</a>`;
+
+/** Edits a parameter of the address. @param {{query: URLSearchParams, name: string, label: string}} props */
+export const Filter = ({ query, name, label }) => html`
+  <input type="search" name=${name} placeholder=${label} aria-label=${label} value=${query.get(name) ?? ''}
+    onInput=${(/** @type {Json} */ e) => setFilter({ [name]: e.target.value })} />`;
+
+/** @param {{isFirst: boolean, next?: Json}} props *next* has the parameters of the next page. */
+export const Pager = ({ isFirst, next }) => (!isFirst || next) && html`<footer class="tabs">
+  ${!isFirst && html`<a href=${linkWith({})}>First page</a>`}
+  ${next && html`<a href=${linkWith(next)}>Next page</a>`}</footer>`;
+
+/** Returns the parameters of the page after a list of tasks. @param {Json | null} page */
+export const nextTasks = (page) => page?.next && { after: page.next, afterMs: page.nextMs };
+
+/** Returns those of *names* that the address has. @param {URLSearchParams} query @param {string[]} names */
+export const pick = (query, names) => new URLSearchParams([...query].filter(([x, y]) => names.includes(x) && y));

@@ -17,10 +17,10 @@ const screen = { rows: 50, columns: 300 };
 const maxLineLength = 10_000;
 const maxSpansPerLine = 500;
 // The oldest lines are dropped once the total `costOf` the history exceeds this.
-const maxHistoryCost = 2_000_000;
+const maxHistoryCost = 2_200_000;
 
-/** Estimates the work of showing a line. @param {Line} x */
-const costOf = (x) => 100 + x.text.length + 50 * x.spans.length;
+/** Estimates the work of showing a line. A MiB of plain lines fits, even of one character each. @param {Line} x */
+const costOf = (x) => 3 + x.text.length + 100 * x.spans.filter((y) => y.style).length;
 
 /* eslint-disable no-control-regex */
 // A control sequence with its parameters and command; a title, link or other string; any other escape sequence.

@@ -5,6 +5,7 @@
 import { html, useState } from '../base.js';
 import { download, usePolled } from '../api.js';
 import { Section, Trouble } from '../parts.js';
+import { Table } from '../table.js';
 import { bytes, count, hasEnded } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
@@ -13,23 +14,20 @@ import { bytes, count, hasEnded } from '../words.js';
 const shownAtFirst = 20;
 
 /** @param {{id: string, x: Json, onDownloadError: (why: Error | null) => void}} props */
-function FileRow({ id, x, onDownloadError }) {
+function FileName({ id, x, onDownloadError }) {
   const [isBusy, setBusy] = useState(false);
   const save = () => {
     setBusy(true);
     download(`v1/files/${id}/content?path=${encodeURIComponent(x.path)}`, x.path.replace(/.*\//s, ''))
       .then(() => null, (why) => why).then((why) => { onDownloadError(why); setBusy(false); });
   };
-  return html`<tr><td class="long-text">${x.kind === 'LINK' ? `${x.path} → ${x.target}`
-    : html`<button class="link" disabled=${isBusy} onClick=${save} title="Download">${x.path}</button>`}</td>
-    <td class="num whole">${x.kind !== 'LINK' && bytes(x.size ?? 0)}</td></tr>`;
+  return x.kind === 'LINK' ? `${x.path} → ${x.target}`
+    : html`<button class="link" disabled=${isBusy} onClick=${save} title="Download">${x.path}</button>`;
 }
 
 /** @param {{x: Json, of: Json}} props */
-const PartRow = ({ x, of }) => html`<tr>
-  <td><a href="#/tasks/${x.id}">${of.pieces ? `piece ${x.name}` : x.name}</a>
-    ${x.tree && html`<span class="soft">${` ${count(x.tree.files)} ${x.tree.files === '1' ? 'file' : 'files'}`}</span>`}
-  </td><td class="num whole">${x.tree && bytes(x.tree.bytes ?? 0)}</td></tr>`;
+const PartName = ({ x, of }) => html`<a href="#/tasks/${x.id}">${of.pieces ? `piece ${x.name}` : x.name}</a>
+  ${x.tree && html`<span class="soft">${` ${count(x.tree.files)} ${x.tree.files === '1' ? 'file' : 'files'}`}</span>`}`;
 
 /** @param {{task: Json}} props */
 function FilePages({ task }) {
@@ -37,16 +35,19 @@ function FilePages({ task }) {
   const [showsAll, setShowsAll] = useState(false);
   const [downloadError, setDownloadError] = useState(null);
   const [page, why] = usePolled(`v1/files/${task.id}?after=${after}`, hasEnded(task.state) ? 30_000 : 5000);
-  const rows = [
-    ...(page?.files ?? []).filter((/** @type {Json} */ x) => x.kind !== 'FOLDER')
-      .map((/** @type {Json} */ x) => html`<${FileRow} key=${x.path} id=${task.id} x=${x}
-        onDownloadError=${setDownloadError} />`),
-    ...(page?.parts ?? []).map((/** @type {Json} */ x) => html`<${PartRow} key=${x.id} x=${x} of=${task} />`)];
+  const rows = [...(page?.files ?? []).filter((/** @type {Json} */ x) => x.kind !== 'FOLDER'), ...page?.parts ?? []];
+  /** @type {import('../table.js').Column[]} */
+  const columns = [
+    ['', (x) => (x.id ? html`<${PartName} x=${x} of=${task} />`
+      : html`<${FileName} id=${task.id} x=${x} onDownloadError=${setDownloadError} />`), 'long-text'],
+    ['', (x) => (x.id ? x.tree && bytes(x.tree.bytes) : x.kind !== 'LINK' && bytes(x.size)), 'num'],
+  ];
   if (!why && !after && !rows.length) return null;
   const isCut = !showsAll && rows.length > shownAtFirst;
   return html`<${Section} title="Files" class="files" more=${html`<span>all of them: coppice get ${task.id}</span>`}>
     <${Trouble} why=${downloadError ?? why} />
-    <table><tbody>${isCut ? rows.slice(0, shownAtFirst) : rows}</tbody></table>
+    <${Table} columns=${columns} rows=${isCut ? rows.slice(0, shownAtFirst) : rows}
+      keyOf=${(/** @type {Json} */ x) => x.id ?? x.path} />
     ${(isCut || after > 0 || page?.next) && html`<footer class="tabs">
       ${after > 0 && html`<button class="link" onClick=${() => setAfter(0)}>First page</button>`}
       ${isCut ? html`<button class="link" onClick=${() => setShowsAll(true)}>Show more</button>`

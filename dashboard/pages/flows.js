@@ -4,39 +4,55 @@
 // Did tonight's runs go through?
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
-import { CauseRow, Done, Empty, LastRunCells, Section, Trouble, look } from '../parts.js';
-import { date, durationOf, hasEnded, hasFailed, plural, shownState, stateWord, took, until } from '../words.js';
+import { Cause, Done, Section, State, Trouble, lastRunColumns } from '../parts.js';
+import { Table } from '../table.js';
+import { date, hasEnded, plural, toneOf, took } from '../words.js';
+import { askTriggers, flowOf } from './triggers.js';
+
+/** @typedef {import('../words.js').Json} Json */
 
 const shown = 30;
 
+/** @param {Json} run */
+const tookMs = (run) => Number(run.shown.tookMs ?? 0);
+
 /// The last runs of a flow as bars; the height shows the duration.
 const Runs = ({ runs }) => {
-  const longest = Math.max(...runs.map(durationOf), 1);
-  return html`<span class="runs">${runs.map((x) => html`<a key=${x.id} class=${look(shownState(x))}
-    href="#/flows/${x.id}" title="${date(x.submittedMs)}: ${stateWord(shownState(x))} after ${took(durationOf(x))}"
-    style=${{ height: `${3 + (21 * durationOf(x)) / longest}px` }}></a>`)}</span>`;
+  const longest = Math.max(...runs.map(tookMs), 1);
+  return html`<span class="runs">${runs.map((x) => html`<a key=${x.id} class=${toneOf(x.shown)}
+    href="#/flows/${x.id}" title="${date(x.submittedMs)}: ${x.shown.state} ${x.shown.took ?? ''}"
+    style=${{ height: `${3 + (21 * tookMs(x)) / longest}px` }}></a>`)}</span>`;
 };
 
-/// Describes a run as a `LastRun` does.
-const asLast = (x) => x && {
-  ...x, state: shownState(x), beganMs: x.submittedMs, endedMs: hasEnded(x.state) ? x.changedMs : undefined,
-};
-
-function Row({ name, owner, runs, last, due }) {
-  const ended = runs.filter((x) => x.state === 'SUCCEEDED').map(durationOf).sort((a, b) => a - b);
-  return html`<tr><td><a href="#/flows/${name}"><b>${name}</b></a></td><td class="wide soft">${owner}</td>
-    <${LastRunCells} last=${last} href=${last?.id && `#/flows/${last.id}`} />
-    <td class="wide">${last?.state === 'RUNNING'
-      && html`<${Done} percent=${last.progress?.percent} width="130px" />`}</td>
-    <td><${Runs} runs=${runs} /></td>
-    <td class="num wide">${ended.length > 0 && took(ended[ended.length >> 1])}</td>
-    <td class="wide">${due ? until(due) : html`<span class="soft">manually, or on an event</span>`}</td></tr>
-    <${CauseRow} of=${last} columns=${9} />`;
+/** Shows the trigger that fires first, and all that are paused or cannot start. @param {{triggers: Json[]}} props */
+function Next({ triggers }) {
+  const first = triggers.toSorted((a, b) => (a.nextMs ?? Number.MAX_VALUE) - (b.nextMs ?? Number.MAX_VALUE))[0];
+  const notable = triggers.filter((x) => x === first || ['WARN', 'BAD'].includes(x.shown.tone));
+  return !first ? html`<span class="soft">no trigger</span>`
+    : notable.map((x) => html`<div title=${x.trouble}><${State} of=${x.shown} /></div>`);
 }
+
+/** @param {Json[]} runs */
+function usualTime(runs) {
+  const times = runs.filter((x) => x.state === 'SUCCEEDED').map(tookMs).sort((a, b) => a - b);
+  return times.length > 0 && took(times[times.length >> 1]);
+}
+
+/** @type {import('../table.js').Column[]} */
+const columns = [
+  ['Flow', (x) => html`<a href="#/flows/${x.name}"><b>${x.name}</b></a>`, 'name'],
+  ['Owner', (x) => x.owner, 'wide soft'],
+  ...lastRunColumns,
+  ['', (x) => x.last?.state === 'RUNNING'
+    && html`<${Done} percent=${x.last.progress?.percent} width="130px" />`, 'wide'],
+  ['Recent runs (height: duration)', (x) => html`<${Runs} runs=${x.runs} />`],
+  ['Usually', (x) => usualTime(x.runs), 'num wide'],
+  ['Next', (x) => html`<${Next} triggers=${x.triggers} />`],
+];
 
 /// Summarizes the problems of the last runs in a sentence.
 function summaryOf(rows) {
-  const failed = rows.filter(({ last }) => hasFailed(last?.state));
+  const failed = rows.filter((x) => x.lastShown?.tone === 'BAD');
   const open = rows.filter(({ runs }) => runs.length && !hasEnded(runs.at(-1).state)).length;
   if (!failed.length && open) return `${plural(open, 'flow')} under way; no other failed last time.`;
   if (!failed.length) return 'No flow failed last time.';
@@ -45,34 +61,31 @@ function summaryOf(rows) {
 }
 
 export function Flows() {
-  const [flows, why] = usePolled('v1/flows', 5000);
-  const [reply, runsWhy] = usePolled('v1/tasks?kind=flow&newest=true&limit=1000', 2000);
-  const [triggers, triggersWhy] = usePolled('v1/triggers', 10_000);
-  if (!flows || !reply || !triggers) return html`<main><${Trouble} why=${why ?? runsWhy ?? triggersWhy} /></main>`;
-  const due = new Map((triggers.triggers ?? []).map(({ definition: { flow, trigger }, nextMs }) => [
-    flow?.name ?? (trigger.flow || trigger.name), nextMs]));
-  const runs = new Map();
+  const [flows, flowsWhy] = usePolled('v1/flows', 5000);
+  const [reply, runsWhy] = usePolled('v1/tasks?kind=flow&newest=true&limit=1000');
+  const [triggers, triggersWhy] = usePolled('v1/triggers', 2000, askTriggers);
+  const why = flowsWhy ?? runsWhy ?? triggersWhy;
+  if (!flows || !reply || !triggers) return html`<main><${Trouble} why=${why} /></main>`;
+  const triggersOf = Map.groupBy(triggers, flowOf);
   // A member gets the runs of other products without their product.
-  for (const x of (reply.tasks ?? []).filter((y) => y.product)) {
-    const name = `${x.product}/${x.name}`;
-    runs.set(name, [x, ...(runs.get(name) ?? [])].slice(-shown));
-  }
-  // The cluster knows the last run of a flow even if it is not among the recent ones.
+  const runsOf = Map.groupBy((reply.tasks ?? []).filter((x) => x.product), (x) => `${x.product}/${x.name}`);
   const defined = new Map((flows.flows ?? []).map((x) => [x.definition.flow.name, x]));
-  const rows = [...new Set([...defined.keys(), ...runs.keys()])].sort().map((name) => ({
-    name,
-    owner: defined.get(name)?.definition.owner,
-    runs: runs.get(name) ?? [],
-    last: asLast(runs.get(name)?.at(-1)) ?? defined.get(name)?.last,
-    due: due.get(name),
-  }));
+  const rows = [...new Set([...defined.keys(), ...runsOf.keys()])].sort().map((name) => {
+    const runs = runsOf.get(name) ?? [];
+    // The cluster knows the last run of a flow even if it is not among the recent ones.
+    const { definition, last, lastShown } = defined.get(name) ?? {};
+    return {
+      name,
+      owner: definition?.owner,
+      runs: runs.slice(0, shown).reverse(),
+      last: runs[0] ? { beganMs: runs[0].submittedMs, ...runs[0] } : last,
+      lastShown: runs[0]?.shown ?? lastShown,
+      triggers: triggersOf.get(name) ?? [],
+    };
+  });
   return html`<main><${Trouble} why=${why} />
     ${rows.length > 0 && html`<section class="why"><p>${summaryOf(rows)}</p></section>`}
-    <${Section} title="Flows">
-      ${!rows.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
-      <div class="wrap"><table><thead><tr><th>Flow</th><th class="wide">Owner</th><th>Last run</th>
-        <th>Started</th><th class="num">Took</th>
-        <th class="wide"></th><th>Recent runs (height: duration)</th><th class="num wide">Usually</th>
-        <th class="wide">Next</th></tr></thead>
-      <tbody>${rows.map((x) => html`<${Row} key=${x.name} ...${x} />`)}</tbody></table></div><//></main>`;
+    <${Section} title="Flows"><${Table} columns=${columns} rows=${rows} keyOf=${(x) => x.name}
+      below=${(x) => x.last?.cause && html`<${Cause} of=${x.last} />`}
+      empty="There are none. 'coppice apply FILE' defines them." /><//></main>`;
 }

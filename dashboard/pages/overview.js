@@ -3,13 +3,17 @@
 
 // Is anything wrong, and what is going on?
 import { html } from '../base.js';
-import { askTasks, isMember, isStale, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
-import { Ago, Bars, Done, Empty, Mark, Section, Spark, Taken, Trouble } from '../parts.js';
-import { bytes, causeOf, clock, count, plural, titleOf, until } from '../words.js';
-import { eventText } from './events.js';
-import { FleetRow, nodeState } from './nodes.js';
-import { readyOf, serviceState } from './services.js';
+import { askTasks, isMember, isStale, useLive, usePolled, useTraffic } from '../api.js';
+import { Ago, Bars, Done, Empty, Mark, NodeLink, Section, Spark, State, Taken, TaskLink, Trouble } from '../parts.js';
+import { Table } from '../table.js';
+import { bytes, clock, count, parametersOf, plural, titleOf, toneOf } from '../words.js';
+import { Fleets, nodeMemory } from './nodes.js';
+import { ServiceMemory } from './services.js';
+import { TaskActions, decisions } from './task_actions.js';
 
+/** @typedef {import('../words.js').Json} Json */
+
+const weights = { TROUBLE: 'bad', WARNING: 'warn', NOTICE: 'note' };
 const most = 10;
 const hour = 3_600_000;
 
@@ -20,17 +24,36 @@ function linkOf(about = '') {
 }
 
 const Concern = ({ x }) => html`<a class="look" href=${linkOf(x.about)} title=${x.hint}>
-  <${Mark} state=${x.weight} /><span>${x.text}</span>
+  <${Mark} tone=${weights[x.weight]} /><span>${x.text}</span>
   ${Number(x.sinceMs) > 0 && !x.isDated && html`<${Ago} ms=${x.sinceMs} />`}</a>`;
 
 function Concerns({ live }) {
   const all = live.status.concerns ?? [];
-  const calm = 'Nothing: every node is healthy.';
   return html`<${Section} title="Needs attention" more=${all.length > 0 && html`<span>${all.length}</span>`}>
-    ${!all.length && html`<${Empty}><${Mark} state="ok" /> ${calm}<//>`}
+    ${!all.length && html`<${Empty}><${Mark} tone="ok" /> Nothing.<//>`}
     ${all.slice(0, most).map((x) => html`<${Concern} key=${x.text} x=${x} />`)}
     ${all.length > most && html`<p class="look soft"><span></span>
       and ${all.length - most} more: 'coppice status' lists all</p>`}<//>`;
+}
+
+/** @param {{run: Json, path: string}} props *path* names a job of the run. */
+function Decision({ run, path }) {
+  const [job] = usePolled(`v1/tasks/${encodeURIComponent(`${run.id}/${path}`)}`);
+  return job && html`<${TaskActions} task=${job} run=${run} only=${decisions} />`;
+}
+
+/** @type {import('../table.js').Column[]} */
+const approvalColumns = [
+  ['', ({ run, path }) => html`<${TaskLink} x=${run}><b>${run.product}/${run.name}</b> ${run.id}: ${path}<//>`, 'name'],
+  ['', ({ run }) => parametersOf(run), 'cut soft'],
+  ['', (x) => html`<${Decision} ...${x} />`, 'buttons'],
+];
+
+function Approvals() {
+  const [runs] = usePolled('v1/tasks?kind=flow&state=running&newest=true&limit=1000', 3000);
+  const rows = (runs?.tasks ?? []).flatMap((run) => (run.unapproved ?? []).map((path) => ({ run, path })));
+  return rows.length > 0 && html`<${Section} title="Waiting for approval" more=${html`<span>${rows.length}</span>`}>
+    <${Table} columns=${approvalColumns} rows=${rows.slice(-most)} keyOf=${(x) => x.run.id + x.path} /><//>`;
 }
 
 function Failures() {
@@ -39,9 +62,9 @@ function Failures() {
   return (tasks.length > 0 || why?.status === 400) && html`
     <${Section} title="Latest failures" more=${html`<a href="#/tasks?state=failed">all failures</a>`}>
       <${Trouble} why=${why} />
-      ${tasks.map((x) => html`<a class="look short" key=${x.id} href="#/tasks/${x.id}" title=${causeOf(x)}>
-        <${Mark} state=${x.state} /><span><b>${x.jobs ? `${x.product}/${x.name}` : titleOf(x)}</b>
-          ${' '}<span class="soft">${causeOf(x)}</span></span>
+      ${tasks.map((x) => html`<a class="look short" key=${x.id} href="#/tasks/${x.id}" title=${x.cause}>
+        <${Mark} tone=${toneOf(x.shown)} /><span><b>${x.jobs ? `${x.product}/${x.name}` : titleOf(x)}</b>
+          ${' '}<span class="soft">${x.cause}</span></span>
         <${Ago} ms=${x.changedMs} /></a>`)}<//>`;
 }
 
@@ -53,7 +76,7 @@ function Facts({ live }) {
   const sum = (name) => work.reduce((n, x) => n + Number(x[name] ?? 0), 0);
   const nodes = live.nodes.nodes ?? [];
   const slots = nodes.reduce((n, x) => n + (x.state === 'healthy' ? x.slots ?? 0 : 0), 0);
-  const leased = nodes.reduce((n, x) => n + (x.leased ?? 0), 0);
+  const used = nodes.reduce((n, x) => n + (x.state === 'healthy' ? x.usedSlots ?? 0 : 0), 0);
   const rates = useTraffic();
   const traffic = [...rates?.values() ?? []];
   const rate = traffic.reduce((n, x) => n + x.perSecond, 0);
@@ -68,9 +91,9 @@ function Facts({ live }) {
   const more = work.some((x) => x.moreWait) ? '+' : '';
   return html`<section class="facts">
     <${Fact} name="Running" href="#/tasks?state=running" value=${count(sum('running'))}
-      of="${isStale() ? '?' : leased} of ${slots} slots in use" />
-    <${Fact} name="Waiting" href="#/tasks?state=waiting" value="${count(sum('waiting'))}${more}"
-      of=${live.counts.sleeping && `${count(live.counts.sleeping)} until later`} />
+      of="${isStale() ? '?' : used} of ${slots} slots in use" />
+    <${Fact} name="Waiting for a node" href="#/tasks?state=waiting" value="${count(sum('waiting'))}${more}"
+      of=${live.counts.sleeping && `and ${count(live.counts.sleeping)} paused or for later`} />
     <${Fact} name="Ended in 24 hours" href="#/tasks" value=${count(sum('succeeded') + sum('failed') + sum('cancelled'))}
       of="${count(sum('failed'))} failed"><${Bars} bars=${hours} label="Tasks that ended in each hour" /><//>
     ${!isMember() && html`<${Fact} name="Requests to services" href="#/services"
@@ -78,59 +101,61 @@ function Facts({ live }) {
   </section>`;
 }
 
+/** @type {import('../table.js').Column[]} */
+const runningColumns = [
+  ['', (x) => html`<${State} of=${x.shown} />`],
+  ['', (x) => html`<${TaskLink} x=${x}>${titleOf(x)}<//> <span class="soft">${x.shown.note}</span>`, 'cut'],
+  ['', (x) => html`<${NodeLink} name=${x.node} />`, 'wide soft'],
+  ['', (x) => x.product && html`<${Done} percent=${x.progress?.percent} width="130px" />`],
+  ['', (x) => x.shown.took, 'num wide'],
+];
+
 function Running() {
   const [running, why] = usePolled('v1/tasks?state=running&state=leased&newest=true&limit=12', 1000);
-  const tasks = running?.tasks ?? [];
-  return html`<${Section} title="Running now" more=${html`<a href="#/tasks">all tasks</a>`}>
-    <${Trouble} why=${why} />
-    ${running && !tasks.length && html`<${Empty}>Nothing is running. 'coppice run -- COMMAND' starts a task.<//>`}
-    <table><tbody>${tasks.map((x) => html`<tr key=${x.id}>
-      <td class="cut"><a href="#/tasks/${x.id}">${titleOf(x)}</a> <span class="soft">${x.progress?.message}</span></td>
-      <td class="wide soft">${x.node}</td>
-      <td>${x.product && html`<${Done} percent=${x.progress?.percent} width="130px" />`}</td>
-      <td class="num wide"><${Ago} ms=${x.submittedMs} /></td></tr>`)}</tbody></table><//>`;
+  return html`<${Section} title="Running now" more=${html`<a href="#/tasks">all tasks</a>`}><${Trouble} why=${why} />
+    <${Table} columns=${runningColumns} rows=${running && (running.tasks ?? [])}
+      empty="Nothing is running. 'coppice run -- COMMAND' starts a task." /><//>`;
 }
 
 const Next = ({ live }) => (live.status.next ?? []).length > 0 && html`
   <${Section} title="Due next" more=${html`<a href="#/triggers">all triggers</a>`}>
-    ${live.status.next.map((x) => html`<p class="look" key=${x.trigger}><${Mark} state="wait" />
-      <span>${x.trigger}</span><time>${until(x.dueMs)}</time></p>`)}<//>`;
+    ${live.status.next.map((x) => html`<a class="look" key=${x.trigger} href="#/triggers/${x.trigger}">
+      <${Mark} tone="wait" /><span>${x.trigger}</span><time>${x.shown.state}</time></a>`)}<//>`;
 
 const LatestEvents = ({ live }) => html`
   <${Section} title="Latest events" more=${html`<a href="#/events">all events</a>`}>
-    ${live.events.slice(-9).reverse().map((x) => html`<div class="look short" key=${x.number} title=${eventText(x)}>
-      <time>${clock(x.atMs)}</time><span>${eventText(x)}</span></div>`)}<//>`;
+    ${live.events.slice(-9).reverse().map((x) => html`<div class="look short" key=${x.number} title=${x.shown.note}>
+      <time>${clock(x.atMs)}</time><span>${x.shown.note}</span><span class="soft wide">${x.by}</span></div>`)}<//>`;
 
-function NodeRow({ x }) {
-  const memory = x.state === 'healthy' && memoryOf(`node:${x.name}`);
-  return html`<tr><td><a class="state" href="#/nodes/${x.name}"><${Mark} state=${nodeState(x)} />${x.name}</a></td>
-    <td><${Taken} node=${x} /></td>
-    <td class="num soft">${memory && bytes(memory.vital.value)}</td>
-    <td class="num">${memory && html`<${Spark} values=${memory.values} label="memory" />`}</td></tr>`;
-}
+/** @type {import('../table.js').Column[]} */
+const nodeColumns = [
+  ['', (x) => html`<${NodeLink} name=${x.name} />`, 'whole'],
+  ['', (x) => html`<${State} of=${x.shown} />`],
+  ['', (x) => x.worker && html`<${Taken} node=${x} />`],
+  ['', (x) => nodeMemory(x) && bytes(nodeMemory(x).vital.value), 'num soft wide'],
+  ['', (x) => html`<${Spark} values=${nodeMemory(x)?.values} label="memory" />`, 'num wide'],
+];
 
-function ServiceRow({ x }) {
-  const { name, memoryLimit } = x.spec;
-  const values = memoryOf(`service:${name}`)?.values;
-  return html`<tr><td><a class="state" href="#/services/${name}"><${Mark} state=${serviceState(x)} />${name}</a></td>
-    <td class="soft">${readyOf(x)}</td>
-    <td class="num"><${Spark} values=${values} limit=${Number(memoryLimit ?? 0)} label="memory" /></td></tr>`;
-}
+/** @type {import('../table.js').Column[]} */
+const serviceColumns = [
+  ['', (x) => html`<a href="#/services/${x.spec.name}">${x.spec.name}</a>`],
+  ['', (x) => html`<${State} of=${x.shown} />`],
+  ['', (x) => html`<${ServiceMemory} x=${x} />`, 'num'],
+];
 
 export function Overview() {
   const live = useLive();
   const nodes = (live.nodes.nodes ?? []).filter((x) => x.state !== 'left');
-  const services = live.services.services ?? [];
   const leads = (live.shards.shards ?? []).map((x) => `${x.group} led by ${x.leader || 'nobody'}`);
-  return html`<main><${Concerns} live=${live} /><${Failures} />${live.isWhole && html`<${Facts} live=${live} />`}
+  return html`<main><${Concerns} live=${live} /><${Approvals} /><${Failures} />
+    ${live.isWhole && html`<${Facts} live=${live} />`}
     <div class="two"><div><${Running} /><${LatestEvents} live=${live} /></div><div>
-      <${Section} title="Nodes" more=${html`<a href="#/nodes">all nodes</a>`}><table><tbody>
-        ${nodes.filter((x) => !x.fleet).slice(0, most).map((x) => html`<${NodeRow} key=${x.name} x=${x} />`)}
-        ${live.nodes.fleets?.slice(0, most).map((x) => html`<${FleetRow} key=${x.name} x=${x} />`)}</tbody></table><//>
+      <${Section} title="Nodes" more=${html`<a href="#/nodes">all nodes</a>`}>
+        <${Table} columns=${nodeColumns} rows=${nodes.filter((x) => !x.fleet).slice(0, most)} keyOf=${(x) => x.name} />
+        <${Fleets} fleets=${live.nodes.fleets?.slice(0, most)} /><//>
       <${Section} title="Services" more=${html`<a href="#/services">all services</a>`}>
-        ${live.isWhole && !services.length && html`<${Empty}>There are none.<//>`}
-        <table><tbody>${services.slice(0, most).map((x) => html`<${ServiceRow} key=${x.spec.name} x=${x} />`)}
-        </tbody></table><//>
+        <${Table} columns=${serviceColumns} rows=${live.isWhole ? (live.services.services ?? []).slice(0, most) : null}
+          keyOf=${(x) => x.spec.name} empty="There are none." /><//>
       <${Next} live=${live} /></div></div>
     <footer class="soft">${plural(nodes.length, 'node')}, ${leads.join(', ')}</footer></main>`;
 }

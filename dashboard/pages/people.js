@@ -4,7 +4,8 @@
 // For admins: who may use the cluster, and the share and caps of each product.
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
-import { Empty, Section, Trouble } from '../parts.js';
+import { Section, Trouble } from '../parts.js';
+import { Table } from '../table.js';
 import { bytes, count, gpus } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
@@ -16,33 +17,29 @@ const ofCap = (held, cap, show) => (cap === undefined ? held : `${held} of ${sho
 const capOrNone = (cap, show) => (cap === undefined ? html`<span class="soft">no cap</span>`
   : `at most ${show(cap)}`);
 
-/** @param {{x: Json}} props */
-const Product = ({ x: { name, held = {}, limits = {} } }) => html`<tr>
-  <td><a href="#/tasks?product=${encodeURIComponent(name)}"><b>${name}</b></a></td>
-  <td class="num">${limits.share ?? 1}</td>
-  <td class="num whole">${ofCap(count(held.slots), limits.maxSlots, count)}</td>
-  <td class="num whole">${ofCap(bytes((held.ramMib ?? 0) * 2 ** 20), limits.maxRamBytes, bytes)}</td>
-  <td class="num whole">${ofCap(gpus(held.gpus, held.milliGpus), limits.maxGpus, count)}</td>
-  <td class="num whole">${capOrNone(limits.maxWaiting, count)}</td>
-  <td class="num whole">${capOrNone(limits.maxFileBytes, bytes)}</td></tr>`;
+/** @type {import('../table.js').Column[]} */
+const productColumns = [
+  ['Product', (x) => html`<a href="#/tasks?product=${encodeURIComponent(x.name)}"><b>${x.name}</b></a>`, 'name'],
+  ['Share', (x) => String(x.limits?.share ?? 1), 'num'],
+  ['Slots', (x) => ofCap(count(x.held?.slots), x.limits?.maxSlots, count), 'num'],
+  ['Memory', (x) => ofCap(bytes((x.held?.ramMib ?? 0) * 2 ** 20), x.limits?.maxRamBytes, bytes), 'num'],
+  ['GPUs', (x) => ofCap(gpus(x.held?.gpus, x.held?.milliGpus), x.limits?.maxGpus, count), 'num'],
+  ['Unfinished tasks', (x) => capOrNone(x.limits?.maxWaiting, count), 'num'],
+  ['Files', (x) => capOrNone(x.limits?.maxFileBytes, bytes), 'num'],
+];
 
-/** @param {{name: string, role?: string, row?: Json}} props */
-const Person = ({ name, role, row = {} }) => html`<tr>
-  <td><a href="#/tasks?owner=${encodeURIComponent(name)}"><b>${name}</b></a></td>
-  <td>${role?.toLowerCase() ?? html`<span class="soft">${row.isRevoked ? 'revoked' : 'not joined'}</span>`}</td>
-  <td>${row.products?.join(', ')}</td><td>${row.account}</td></tr>`;
+/** @type {import('../table.js').Column[]} */
+const personColumns = [
+  ['Name', (x) => html`<a href="#/tasks?owner=${encodeURIComponent(x.name)}"><b>${x.name}</b></a>`, 'name'],
+  ['Role', (x) => x.state],
+  ['Products', (x) => x.products?.join(', ')],
+  ['Unix account', (x) => x.account],
+];
 
-/** @param {{reply: Json}} props */
-function PeopleTable({ reply: { people = [], roles = {} } }) {
-  const rows = new Map(people.map((/** @type {Json} */ x) => [x.name, x]));
-  const roleOf = new Map(Object.entries(roles));
-  const names = [...new Set([...rows.keys(), ...roleOf.keys()])].sort();
-  if (!names.length) return html`<${Empty}>Nobody has a credential or a token.<//>`;
-  return html`<div class="wrap"><table>
-    <thead><tr><th>Name</th><th>Role</th><th>Products</th><th>Unix account</th></tr></thead>
-    <tbody>${names.map((x) => html`<${Person} key=${x} name=${x} role=${roleOf.get(x)} row=${rows.get(x)} />`)}</tbody>
-  </table></div>`;
-}
+/** @param {Json} reply A `PeopleReply`. */
+const peopleIn = ({ people = [], states = {} }) => Object.keys(states).sort().map((name) => ({
+  ...people.find((/** @type {Json} */ x) => x.name === name), name, state: states[name],
+}));
 
 /** @returns {unknown} The page. */
 export function People() {
@@ -50,10 +47,8 @@ export function People() {
   const [products, productsWhy] = usePolled('v1/products', 3000);
   return html`<main><${Trouble} why=${why ?? productsWhy} />
     <${Section} title="Shares and caps" more=${html`<span>'coppice product set' changes them</span>`}>
-      <div class="wrap"><table><thead><tr><th>Product</th>
-        ${['Share', 'Slots', 'Memory', 'GPUs', 'Unfinished tasks', 'Files'].map((x) => html`<th class="num">${x}</th>`)}
-      </tr></thead><tbody>${products?.products?.map((/** @type {Json} */ x) => html`
-        <${Product} key=${x.name} x=${x} />`)}</tbody></table></div><//>
+      <${Table} columns=${productColumns} rows=${products?.products} /><//>
     <${Section} title="People" more=${html`<span>'coppice invite' adds one</span>`}>
-      ${people && html`<${PeopleTable} reply=${people} />`}<//></main>`;
+      <${Table} columns=${personColumns} rows=${people && peopleIn(people)}
+        empty="Nobody has a credential or a token." /><//></main>`;
 }

@@ -4,6 +4,7 @@
 // Lists the revisions of a service: which one runs, what it changed, and whether a deploy failed.
 import { html } from '../base.js';
 import { Section, State, When } from '../parts.js';
+import { Table } from '../table.js';
 import { bytes, took } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
@@ -28,29 +29,36 @@ function Differences({ earlier, current }) {
     <code>${valueOf(x, earlier[x])}</code><span class="soft">, is </span><code>${valueOf(x, current[x])}</code></div>`);
 }
 
-/** @param {{service: Json, revision: string, state: string, word: string, children?: unknown}} props */
-const Revision = ({ service, revision, state, word, children }) => html`<tr><td>${revision}</td>
-  <td><${State} state=${state} word=${word} /></td>
-  <td class="num wide">
-    ${(service.places ?? []).filter((/** @type {Json} */ x) => x.node && x.revision === revision).length}</td>
-  <td class="long-text">${children}</td></tr>`;
-
 /** The cluster keeps the current revision, the last good ones, and one that failed. @param {{service: Json}} props */
 export function Revisions({ service }) {
   const { spec, revision, deploy, previous, failed, places = [] } = service;
   const proven = places.filter((/** @type {Json} */ x) => x.isProven && x.revision === revision).length;
-  const earlier = (/** @type {Json} */ x, /** @type {string} */ word) => html`
-    <${Revision} service=${service} revision=${x.revision} state="off" word=${word}>
-      <${Differences} earlier=${x.spec} current=${spec} /><//>`;
-  return html`<${Section} title="Revisions"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th>
-    <th class="num wide">Instances</th><th class="rest">Details</th></tr></thead><tbody>
-    ${failed && html`<${Revision} service=${service} revision=${failed.revision} state="bad" word="failed">
-      <${When} ms=${failed.atMs} /> <span class="cause">${failed.why}</span><//>`}
-    <${Revision} service=${service} revision=${revision} state=${deploy ? 'run' : 'ok'}
-        word=${deploy ? 'being deployed' : 'current'}>
-      ${deploy && html`<div>${proven} of ${spec.instances ?? 1} instances have proven it</div>`}
-      <code>${spec.command?.join(' ') ?? spec.nativeClass}</code><//>
-    ${deploy?.good && earlier(deploy.good, 'being replaced')}
-    ${previous && previous.revision !== deploy?.good?.revision && earlier(previous, 'previous')}
-  </tbody></table></div><//>`;
+  const earlier = (/** @type {Json} */ x, /** @type {string} */ state) => ({
+    revision: x.revision, state, details: html`<${Differences} earlier=${x.spec} current=${spec} />`,
+  });
+  const rows = [
+    failed && {
+      revision: failed.revision,
+      state: 'failed',
+      tone: 'BAD',
+      details: html`<${When} ms=${failed.atMs} /> <span class="cause">${failed.why}</span>`,
+    }, {
+      revision,
+      state: deploy ? 'being deployed' : 'current',
+      tone: deploy ? 'RUN' : 'OK',
+      details: html`${deploy && html`<div>${proven} of ${spec.instances ?? 1} instances have proven it</div>`}
+        <code>${spec.command?.join(' ') ?? spec.nativeClass}</code>`,
+    },
+    deploy?.good && earlier(deploy.good, 'being replaced'),
+    previous && previous.revision !== deploy?.good?.revision && earlier(previous, 'previous'),
+  ].filter(Boolean);
+  /** @type {import('../table.js').Column[]} */
+  const columns = [
+    ['No.', (x) => x.revision],
+    ['State', (x) => html`<${State} of=${x} />`],
+    ['Instances', (x) => String(places.filter((/** @type {Json} */ y) => y.node && y.revision === x.revision).length),
+      'num wide'],
+    ['Details', (x) => x.details, 'long-text rest'],
+  ];
+  return html`<${Section} title="Revisions"><${Table} columns=${columns} rows=${rows} /><//>`;
 }

@@ -5,73 +5,104 @@
 import { html, useState } from '../base.js';
 import { isMember, mayChange, memoryOf, useLive, usePolled, useTraffic } from '../api.js';
 import { ServiceOutput } from '../output.js';
-import { Action, Ago, Empty, Section, Spark, State, Title } from '../parts.js';
+import { Action } from '../dialog.js';
+import { Ago, Empty, Mark, NodeLink, Section, Spark, State, Title } from '../parts.js';
 import { History } from '../plot.js';
-import { bytes, plural, took } from '../words.js';
+import { Table } from '../table.js';
+import { bytes, plural, toneOf, took } from '../words.js';
 import { Regenerations } from './regenerations.js';
 import { Revisions } from './revisions.js';
 
-// An instance has two places while it overlaps with its successor.
-const ready = (x) => new Set(x.places?.filter((y) => y.status === 'SERVICE_READY').map((y) => y.instance ?? 0)).size;
-const wanted = (x) => x.spec.instances ?? 1;
-export const readyOf = (x) => (x.stopped ? 'stopped' : `${ready(x)} of ${wanted(x)} ready`);
-
-export function serviceState(x) {
-  if (ready(x) >= wanted(x)) return 'ok';
-  return ready(x) || x.stopped ? 'warn' : 'bad';
-}
+/** @typedef {import('../words.js').Json} Json */
 
 const isNative = (x) => x.spec.form === 'NATIVE_SERVICE';
 
 const rateOf = (x) => (x ? `${x.perSecond.toFixed(x.perSecond < 10 ? 1 : 0)}/s` : '');
 
 function summaryOf(all) {
-  const bad = all.filter((x) => serviceState(x) !== 'ok').map((x) => x.spec.name);
-  if (!bad.length) return all.length === 1 ? 'The service answers.' : `All ${plural(all.length, 'service')} answer.`;
-  return `${bad.join(', ')}: not all instances answer.`;
+  const others = all.filter((x) => x.shown.tone !== 'OK').map((x) => `${x.spec.name}: ${x.shown.state}`);
+  if (others.length) return `${others.join('; ')}.`;
+  return all.length === 1 ? 'The service is ready.' : `All ${plural(all.length, 'service')} are ready.`;
 }
 
-function Row({ x, regenerations, traffic }) {
-  const { name, memoryLimit } = x.spec;
-  const last = regenerations.find((y) => y.service === name);
-  const memory = memoryOf(`service:${name}`);
-  return html`<tr><td><a href="#/services/${name}"><b>${name}</b></a></td>
-    <td><${State} state=${serviceState(x)} word=${readyOf(x)} /></td>
-    <td class="wide">${x.revision}${x.failed && html` <span class="cause">${x.failed.revision} failed</span>`}</td>
-    <td class="wide soft">${x.places?.map((y) => y.node || y.why).join(', ')}</td>
-    ${!isMember() && html`<td class="num">${rateOf(traffic)}</td>
-      <td class="num wide">${traffic?.ms > 0 && took(traffic.ms)}</td>`}
-    <td class="num">${memory && bytes(memory.vital.value)}</td>
-    <td><${Spark} values=${memory?.values} limit=${Number(memoryLimit ?? 0)} label="memory" /></td>
-    <td>${last ? html`<${Ago} ms=${last.steps[0].atMs} /> ago`
-    : x.revision && html`<span class="soft">never</span>`}</td></tr>`;
-}
+/** @param {{x: Json}} props */
+export const ServiceMemory = ({ x: { spec } }) => html`
+  <${Spark} values=${memoryOf(`service:${spec.name}`)?.values}
+    limit=${Number(spec.memoryLimit ?? 0)} label="memory" />`;
 
 export function Services() {
   const live = useLive();
   const traffic = useTraffic();
   const all = live.services.services ?? [];
+  const regenerated = (x) => {
+    const last = live.regenerations.regenerations?.find((y) => y.service === x.spec.name);
+    return last && html`<${Ago} ms=${last.steps[0].atMs} /> ago`;
+  };
+  const memory = (x) => x.shown.tone !== 'OFF' && memoryOf(`service:${x.spec.name}`)?.vital.value;
+  const columns = [
+    ['Service', (x) => html`<a href="#/services/${x.spec.name}"><b>${x.spec.name}</b></a>`, 'name'],
+    ['State', (x) => html`<${State} of=${x.shown} />`],
+    ['Revision', (x) => html`${x.revision}${x.failed && html` <span class="cause">${x.failed.revision} failed</span>`}`,
+      'wide'],
+    ['Where', (x) => x.places?.map((y) => y.node || y.why).join(', '), 'wide soft'],
+    !isMember() && ['Requests', (x) => rateOf(traffic?.get(x.spec.name)), 'num'],
+    !isMember() && ['Took', (x) => traffic?.get(x.spec.name)?.ms > 0 && took(traffic.get(x.spec.name).ms), 'num wide'],
+    ['Memory', (x) => memory(x) && bytes(memory(x)), 'num'],
+    ['', (x) => html`<${ServiceMemory} x=${x} />`, 'wide'],
+    ['Regenerated', regenerated, 'num'],
+  ];
   return html`<main>${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
     <${Section} title="Services" more=${!isMember() && html`<span>requests: through this gateway</span>`}>
-    ${live.isWhole && !all.length && html`<${Empty}>There are none. 'coppice service apply FILE' creates some.<//>`}
-    <div class="wrap"><table><thead><tr><th>Service</th><th>Ready</th><th class="wide">Revision</th>
-      <th class="wide">Where</th>${!isMember() && html`<th class="num">Requests</th><th class="num wide">Took</th>`}
-      <th class="num">Memory</th>
-      <th></th><th>Regenerated</th></tr></thead><tbody>${all.map((x) => html`<${Row} key=${x.spec.name} x=${x}
-        regenerations=${live.regenerations.regenerations ?? []} traffic=${traffic?.get(x.spec.name)} />`)}
-    </tbody></table></div><//></main>`;
+      <${Table} columns=${columns} rows=${live.isWhole ? all : null} keyOf=${(x) => x.spec.name}
+        empty="There are none. 'coppice service apply FILE' creates some." /><//></main>`;
 }
 
-const Place = ({ x }) => html`<tr><td>${x.instance ?? 0}</td>
-  <td><${State} state=${x.status === 'SERVICE_READY' ? 'ok' : 'warn'}
-    word=${(x.status ?? 'nowhere').replace('SERVICE_', '').toLowerCase()} /></td>
-  <td>${x.node ? html`<a href="#/nodes/${x.node}">${x.node}</a>` : html`<span class="soft">${x.why}</span>`}</td>
-  <td><${Ago} ms=${x.changedMs} /></td><td>${x.node && x.revision}</td><td class="wide">${x.epoch}</td>
-  <td class="wide mono soft">${x.address}</td></tr>`;
+/** @param {{x: Json}} props */
+function Instances({ x }) {
+  const columns = [
+    ['No.', (y) => String(y.instance ?? 0)],
+    ['State', (_, i) => html`<${State} of=${x.shown.parts[i]} />`],
+    ['Node', (y) => html`<${NodeLink} name=${y.node} /> <span class="soft">${y.why}</span>`],
+    ['For', (y) => html`<${Ago} ms=${y.changedMs} />`],
+    ['Revision', (y) => y.node && y.revision, 'num'],
+    ['Epoch', (y) => y.epoch, 'wide'],
+    ['Address', (y) => y.address, 'wide mono soft'],
+  ];
+  return html`<${Section} title="Instances"><${Table} columns=${columns} rows=${x.places} /><//>`;
+}
+
+/** @param {{x: Json}} props */
+function Actions({ x: { spec: { name }, places = [], shown } }) {
+  const path = `v1/services/${name}`;
+  const withData = places.filter((y) => y.hasData).map((y) => y.node || y.lastNode).join(', ');
+  const offers = {
+    regenerate: {
+      name: 'Regenerate',
+      path: 'v1/regenerations',
+      body: { target: `service:${name}` },
+      what: [`The instances of ${name} save their state and restart one by one. Requests wait meanwhile.`],
+    },
+    move: {
+      name: withData ? 'Move without its data' : 'Move',
+      danger: Boolean(withData),
+      path: `${path}/move?afresh=${Boolean(withData)}`,
+      what: [`The instances of ${name} restart on other nodes, if there are any.`,
+        withData && `They start without their files in COPPICE_DATA, which stay on ${withData}.`],
+    },
+    start: { name: 'Start', path: `${path}/start`, what: [`The instances of ${name} start again.`] },
+    stop: {
+      name: 'Stop',
+      danger: true,
+      path: `${path}/stop`,
+      what: [`All instances of ${name} stop, and it answers no requests until it is started. Its state is kept.`],
+    },
+  };
+  return shown.actions?.map((y) => html`<${Action} key=${y} version=${shown.version} ...${offers[y]} />`);
+}
 
 /// Describes the state of a service, and whether it is wearing out, in a sentence.
 function storyOf(x, vitals, traffic) {
-  const parts = [readyOf(x)];
+  const parts = [x.shown.state];
   if (traffic) parts.push(`${rateOf(traffic)} requests`, `${plural(traffic.held, 'request')} held`);
   const grows = vitals.find((y) => y.vital.leftS > 0);
   if (grows) parts.push(`its ${grows.vital.name} will reach the limit in ${took(1000 * grows.vital.leftS)}`);
@@ -82,7 +113,7 @@ function storyOf(x, vitals, traffic) {
 
 function Logs({ x }) {
   const [instance, choose] = useState(0);
-  const instances = Array.from({ length: Math.max(wanted(x), instance + 1) }, (_, i) => i);
+  const instances = Array.from({ length: Math.max(x.spec.instances ?? 1, instance + 1) }, (_, i) => i);
   return html`<${ServiceOutput} key=${instance} name=${x.spec.name} instance=${instance}>
     ${instances.length > 1 && html`<select aria-label="Instance" value=${instance}
       onChange=${(e) => choose(Number(e.target.value))}>${instances.map((i) => html`
@@ -100,21 +131,17 @@ export function Service({ name }) {
   // A member gets only the outline of a service in another product.
   const isOutline = isMember() && !x.spec.runAs;
   return html`<main>
-    <${Title} sub=${isNative(x) ? 'native' : x.spec.command?.join(' ')} actions=${mayChange(x) && html`
-      <${Action} name="Regenerate" path="v1/regenerations" body=${{ target: `service:${name}` }}
-        what="Its instances save their state and restart one by one. Requests wait, and none fails." />
-      <${Action} name="Move" path="v1/services/${name}/move"
-        what="Its instances move to other nodes, if there are any. Nothing is lost." />`}>
-      <${State} state=${serviceState(x)} word=${name} /><//>
+    <${Title} sub=${isNative(x) ? 'native' : x.spec.command?.join(' ')}
+      actions=${mayChange(x) && html`<${Actions} x=${x} />`}>
+      <${Mark} tone=${toneOf(x.shown)} /> ${name}<//>
     <section class="why"><p>${storyOf(x, history?.series ?? [], traffic)}</p>
       ${x.owner && html`<p class="soft">Owner: ${x.owner}</p>`}
       ${isOutline && html`<p class="soft">It is not in your products, so you cannot see more.</p>`}
       ${x.lastFailure && html`<p class="soft">Last failure: ${x.lastFailure}</p>`}</section>
     ${isNative(x) ? html`<p class="soft">A native service is part of its node, and shares its memory.</p>`
-    : history && html`<${History} series=${history?.series} cuts=${rows} limit=${Number(x.spec.memoryLimit ?? 0)} />`}
-    <${Section} title="Instances"><div class="wrap"><table><thead><tr><th>No.</th><th>State</th><th>Node</th>
-      <th>For</th><th>Revision</th><th class="wide">Epoch</th><th class="wide">Address</th></tr></thead>
-      <tbody>${x.places?.map((y) => html`<${Place} key=${y.epoch} x=${y} />`)}</tbody></table></div><//>
+    : history && !isOutline && html`<${History} series=${history?.series} cuts=${rows}
+      limit=${Number(x.spec.memoryLimit ?? 0)} />`}
+    <${Instances} x=${x} />
     ${!isOutline && html`<${Revisions} service=${x} />${!isNative(x) && html`<${Logs} x=${x} />`}
       <${Section} title="Regenerations">${cut && html`<${Regenerations} rows=${rows} />`}<//>`}</main>`;
 }

@@ -2,127 +2,129 @@
 // SPDX-License-Identifier: BSD-3-Clause
 
 // Did everything fire, and what fires next?
-import { html, useEffect, useRef } from '../base.js';
-import { mayChange, usePolled } from '../api.js';
-import { Action, CauseRow, Empty, LastRunCells, Mark, Section, Trouble, look } from '../parts.js';
-import { date, hasFailed, plural, shownState, spanOf, stateWord, took, until } from '../words.js';
+import { html } from '../base.js';
+import { ask, mayChange, usePolled } from '../api.js';
+import { Action } from '../dialog.js';
+import { Cause, Section, State, TaskLink, Title, Trouble, lastRunColumns } from '../parts.js';
+import { Pager, Table } from '../table.js';
+import { date, plural } from '../words.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
-const most = 200;
+const pageSize = 200;
 
-/// Returns the trigger of a definition; that of a flow has the flow's name.
-const triggerOf = ({ trigger, flow }) => trigger ?? { name: flow.name, schedule: flow.trigger, flow: flow.name };
-
-function whenOf({ cron = [], every, at = [], on = [], zone }) {
-  const clockwise = [...cron, every && `every ${took(spanOf(every))}`, ...at].filter(Boolean).join(', ');
-  const events = on.length > 0 && `on ${on.join(', ')}`;
-  return { text: [clockwise, events].filter(Boolean).join('; '), zone: clockwise && zone !== 'UTC' ? zone : '' };
+/** Returns the trigger of a list's item; that of a flow has the flow's name. @param {Json} item */
+function triggerOf({ definition: { trigger, flow } }) {
+  return trigger ?? { name: flow.name, schedule: flow.trigger, flow: flow.name };
 }
+
+/** @param {Json} item */
+const nameOf = (item) => triggerOf(item).name;
+
+/** Returns the name of the runs that a trigger starts. @param {Json} item */
+export const flowOf = (item) => triggerOf(item).flow || nameOf(item);
+
+/** Loads all triggers. @param {string} path @param {Json} options @returns {Promise<Json[]>} */
+export async function askTriggers(path, options, after = '') {
+  const { triggers = [], next } = await ask(`${path}?after=${encodeURIComponent(after)}`, options);
+  return next ? triggers.concat(await askTriggers(path, options, next)) : triggers;
+}
+
+/** @param {Json} item */
+function doesOf(item) {
+  const { flow, task } = triggerOf(item);
+  return flow ? html`<a href="#/flows/${flow}">flow ${flow}</a>`
+    : task?.exec?.script ?? task?.exec?.argv?.join(' ') ?? task?.kind;
+}
+
+/** @param {{item: Json}} props */
+function Actions({ item }) {
+  const name = nameOf(item);
+  const offers = {
+    pause: ['Pause', 'pause', `${name} starts nothing until it is resumed. Emitted events wait in its backlog.`],
+    resume: ['Resume', 'resume', `${name} is due again from now on, and fires for the events in its backlog.`],
+    discard: ['Discard and resume', 'resume?discard=true',
+      `${name} drops the ${plural(item.backlog, 'event')} in its backlog, and is due again from now on.`],
+    fire: ['Fire', 'fire', `${name} fires once now, in addition to its schedule.`],
+  };
+  return item.shown.actions.filter((x) => x === 'fire' || mayChange(item.definition)).map((x) => html`
+    <${Action} key=${x} name=${offers[x][0]} path="v1/triggers/${name}/${offers[x][1]}" what=${[offers[x][2]]}
+    version=${item.shown.version} />`);
+}
+
+/** @type {import('../table.js').Column[]} */
+const columns = [
+  ['Trigger', (x) => html`<a href="#/triggers/${nameOf(x)}"><b>${nameOf(x)}</b></a>`, 'name'],
+  ['Owner', (x) => x.definition.owner, 'wide soft'],
+  ...lastRunColumns,
+  ['When', (x) => html`<code>${x.shown.note}</code>`, 'when'],
+  ['Does', doesOf, 'soft cut wide'],
+  ['Next', (x) => html`<span title=${x.nextMs && date(x.nextMs)}><${State} of=${x.shown} /></span>`],
+  ['', (x) => html`<${Actions} item=${x} />`, 'buttons'],
+];
 
 /** @param {Json} x */
-const doesOf = (x) => (x.flow ? html`<a href="#/flows/${x.flow}">flow ${x.flow}</a>`
-  : x.task?.exec?.script ?? x.task?.exec?.argv?.join(' ') ?? x.task?.kind);
+const problemsOf = (x) => (x.trouble || x.last?.cause) && html`
+  ${x.trouble && html`<p class="cause">${x.trouble}</p>`}<${Cause} of=${x.last} />`;
 
-/// Returns the outcome of a firing: of its run, of one run per node, or that it was missed.
-function outcomeOf(x) {
-  if (x.run) return shownState(x.run) ?? 'SUCCEEDED';
-  if (x.state) return x.state;
-  const states = (x.nodes ?? []).map((y) => y.state);
-  if (!states.length) return 'MISSED';
-  return states.find(hasFailed) ?? states[0];
-}
-
-const Past = ({ name }) => {
-  const [reply] = usePolled(`v1/triggers/${name}/history?limit=12`, 15_000);
-  const past = [...(reply?.firings ?? [])].reverse();
-  return html`<span class="runs">${past.map((x) => {
-    const outcome = outcomeOf(x);
-    const missed = outcome === 'MISSED';
-    const note = x.run?.cause ?? x.note;
-    return html`<a key=${x.dueMs} class=${missed ? 'bad' : look(outcome)} href=${x.run ? `#/tasks/${x.run.id}` : null}
-      title="${date(x.dueMs)}: ${missed ? 'missed' : stateWord(outcome)}${note ? `: ${note}` : ''}"
-      style=${{ height: missed ? '20px' : '12px' }}></a>`;
-  })}</span>`;
-};
-
-/** @param {{item: Json, isNamed?: boolean, again: () => void}} props */
-function Row({ item, isNamed, again }) {
-  const { definition, nextMs, trouble, last } = item;
-  const backlog = Number(item.backlog ?? 0);
-  const row = useRef();
-  useEffect(() => { if (isNamed) row.current.scrollIntoView({ block: 'center' }); }, [isNamed]);
-  const trigger = triggerOf(definition);
-  const { name, schedule = {} } = trigger;
-  const when = whenOf(schedule);
-  const path = `v1/triggers/${name}`;
-  const next = Number(nextMs) ? html`<span title=${date(nextMs)}>${until(nextMs)}</span>`
-    : html`<span class="soft">${trouble ? '' : 'on its event'}</span>`;
-  return html`<tr ref=${row} aria-current=${isNamed ? 'true' : null}>
-    <td><b>${name}</b>${trouble && html`<div class="soft">${trouble}</div>`}
-      ${backlog > 0 && html`<div class="soft">${plural(backlog, 'event')} in its backlog</div>`}</td>
-    <td class="wide soft">${definition.owner}</td>
-    <${LastRunCells} last=${last} href=${last?.id && `#/tasks/${last.id}`} />
-    <td class="whole"><code>${when.text}</code> <span class="soft">${when.zone}</span></td>
-    <td class="soft cut">${doesOf(trigger)}</td>
-    <td class="wide soft whole">${schedule.where || 'any node'}</td>
-    <td><${Past} name=${name} /></td>
-    <td class="whole">${definition.paused ? html`<span class="state"><${Mark} state="off" />paused</span>` : next}</td>
-    <td class="buttons">
-      ${mayChange(definition) && (definition.paused
-    ? html`<${Action} name="Resume" path="${path}/resume" done=${again}
-        what="It is due again from now on, and fires for the events in its backlog." />
-      ${backlog > 0 && html`<${Action} name="Discard and resume" path="${path}/resume?discard=true" done=${again}
-        what="It drops the ${plural(backlog, 'event')} in its backlog, and is due again from now on." />`}`
-    : html`<${Action} name="Pause" path="${path}/pause" done=${again}
-        what="It does not start anything until it is resumed. Emitted events wait in its backlog." />`)}
-      <${Action} name="Fire" path="${path}/fire" done=${again} what="It fires once now, in addition to its schedule." />
-    </td></tr><${CauseRow} of=${last} columns=${11} />`;
-}
-
-/** @param {{items: Json[], isNamed?: (x: Json) => boolean, again: () => void}} props */
-const Table = ({ items, isNamed, again }) => html`
-  <div class="wrap"><table><thead><tr><th>Trigger</th><th class="wide">Owner</th>
-    <th>Last run</th><th>Started</th><th class="num">Took</th>
-    <th>When</th><th>Does</th><th class="wide">Where</th><th>Last firings</th><th>Next</th><th></th>
-  </tr></thead>
-  <tbody>${items.map((x) => html`
-    <${Row} key=${triggerOf(x.definition).name} item=${x} isNamed=${isNamed?.(x)} again=${again} />`)}</tbody>
-  </table></div>`;
+/** @param {{items: Json[], empty: string}} props */
+const TriggerTable = ({ items, empty }) => html`
+  <${Table} columns=${columns} rows=${items} keyOf=${nameOf} below=${problemsOf} empty=${empty} />`;
 
 /** The triggers that start a flow, or that have its name. @param {{flow: string}} props */
 export function Schedule({ flow }) {
-  const [reply, why, again] = usePolled('v1/triggers', 5000);
-  const items = (reply?.triggers ?? []).filter((/** @type {Json} */ x) => {
-    const trigger = triggerOf(x.definition);
-    return (trigger.flow || trigger.name) === flow;
-  });
-  return html`<${Trouble} why=${why} />${reply && html`<${Section} title="Schedule">${items.length
-    ? html`<${Table} items=${items.slice(0, most)} again=${again} />`
-    : html`<${Empty}>No trigger starts it.<//>`}<//>`}`;
+  const [all, why] = usePolled('v1/triggers', 2000, askTriggers);
+  return html`<${Trouble} why=${why} />${all && html`<${Section} title="Schedule"><${TriggerTable}
+    items=${all.filter((x) => flowOf(x) === flow).slice(0, pageSize)} empty="No trigger starts it." /><//>`}`;
 }
 
 /** @param {Json[]} all */
 function summaryOf(all) {
-  const due = all.filter((x) => !x.definition.paused && Number(x.nextMs)).sort((a, b) => a.nextMs - b.nextMs)[0];
+  const due = all.filter((x) => x.nextMs).sort((a, b) => a.nextMs - b.nextMs)[0];
   const paused = all.filter((x) => x.definition.paused).length;
-  const next = due ? `The next one is ${triggerOf(due.definition).name}, ${until(due.nextMs)}.`
-    : 'None is due at a known time.';
-  const bad = all.filter((x) => hasFailed(x.last?.state) || x.last?.state === 'SKIPPED').length;
-  return [bad && `${plural(bad, 'trigger')} failed or missed last time.`, next, paused && `${paused} paused.`]
-    .filter(Boolean).join(' ');
+  const bad = all.filter((x) => x.lastShown?.tone === 'BAD').length;
+  return [bad && `${plural(bad, 'trigger')} failed or missed last time.`,
+    due ? `The next one is ${nameOf(due)}, ${due.shown.state}.` : 'None is due at a known time.',
+    paused && `${paused} paused.`].filter(Boolean).join(' ');
 }
 
-/** @param {{name: string}} props The trigger to point out, even if the list is too long for it. */
-export function Triggers({ name }) {
-  const [reply, why, again] = usePolled('v1/triggers', 5000);
-  /** @type {Json[]} */
-  const all = reply?.triggers ?? [];
-  const isNamed = (/** @type {Json} */ x) => triggerOf(x.definition).name === name;
+/** @param {{query: URLSearchParams}} props */
+export function Triggers({ query }) {
+  const [all, why] = usePolled('v1/triggers', 2000, askTriggers);
+  const from = Number(query.get('after')) || 0;
   return html`<main><${Trouble} why=${why} />
-    ${all.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
-    <${Section} title="Triggers" more=${html`<span>tall and red: missed</span>`}>
-      ${reply && !all.length && html`<${Empty}>There are none. 'coppice apply FILE' defines them.<//>`}
-      <${Table} items=${all.filter((x, i) => i < most || isNamed(x))} isNamed=${isNamed} again=${again} />
-      ${all.length > most && html`<p class="empty">and more: 'coppice trigger list' lists all</p>`}<//></main>`;
+    ${all?.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
+    <${Section} title="Triggers"><${TriggerTable} items=${all?.slice(from, from + pageSize)}
+        empty="There are none. 'coppice apply FILE' defines them." />
+      <${Pager} isFirst=${!from} next=${from + pageSize < all?.length && { after: from + pageSize }} /><//></main>`;
+}
+
+/** @type {import('../table.js').Column[]} */
+const firingColumns = [
+  ['Due', (x) => x.due, 'whole'],
+  ['State', (x) => html`<${State} of=${x.shown} />`],
+  ['Took', (x) => x.shown.took, 'num'],
+  ['Run', (x) => x.run?.state && html`<${TaskLink} x=${x.run}>${x.run.id}<//>`, 'mono'],
+  ['Note', (x) => x.shown.note, 'soft long-text rest'],
+];
+
+/** @param {{name: string}} props */
+export function Trigger({ name }) {
+  const path = `v1/triggers/${name.split('/').map(encodeURIComponent).join('/')}`;
+  const [item, why] = usePolled(path);
+  const [history, historyWhy] = usePolled(item && `${path}/history?limit=20`, 5000);
+  // The time of the next firing is in the path, so that the times are loaded again after each.
+  const [next] = usePolled(item?.nextMs ? `${path}/next?count=5#${item.nextMs}` : null, 60_000);
+  if (!item) return html`<main><${Trouble} why=${why} /></main>`;
+  const { schedule = {} } = triggerOf(item);
+  return html`<main><${Title} sub=${item.shown.note} actions=${html`<${Actions} item=${item} />`}>${name}<//>
+    <${Trouble} why=${why ?? historyWhy} />
+    <section class="why"><p><${State} of=${item.shown} /></p>${problemsOf(item)}
+      <p class="text long-text">It starts ${doesOf(item)}${schedule.where && `, where: ${schedule.where}`}</p>
+      ${item.backlog && html`<p class="soft">${plural(item.backlog, 'event')} in its backlog.</p>`}
+      ${item.definition.owner && html`<p class="soft">Owner: ${item.definition.owner}</p>`}</section>
+    ${next?.times && html`<${Section} title="Next times" more=${html`<span>${schedule.zone ?? 'UTC'}</span>`}>
+      <${Table} columns=${[['', (x) => x.replace('T', ' ').replace(/[Z+-][\d:]*$/, ' $&')]]} rows=${next.times} /><//>`}
+    <${Section} title="Last firings"><${Table} columns=${firingColumns} rows=${history && (history.firings ?? [])}
+      empty="It has not fired yet." /><//></main>`;
 }

@@ -4,7 +4,9 @@
 // The usage page: resource hours by product or owner, and by day.
 import { html } from '../base.js';
 import { usePolled } from '../api.js';
-import { Bars, Empty, Section, Trouble } from '../parts.js';
+import { Bars, Section, Trouble } from '../parts.js';
+import { linkWith } from '../route.js';
+import { Tab, Table } from '../table.js';
 
 /** @typedef {import('../words.js').Json} Json */
 /** @typedef {{days: string, by: string, name: string, plot: string}} View */
@@ -19,9 +21,6 @@ const spans = ['7', '30', '180'];
 
 /** @param {number} [x] */
 const hours = (x = 0) => x.toLocaleString('en-GB', { maximumFractionDigits: x < 1 ? 3 : 1 });
-
-/** @param {View} view @param {Partial<View>} changes */
-const linkTo = (view, changes) => `#/usage?${new URLSearchParams({ ...view, ...changes })}`;
 
 /** @param {{view: View, days: Json[]}} props */
 function Days({ view, days }) {
@@ -42,16 +41,12 @@ function Days({ view, days }) {
       <p class="ends soft"><span>${all[0].name}</span><span>today (UTC)</span></p></div><//>`;
 }
 
-/** @param {{view: View, items: Json[]}} props */
-const Sums = ({ view, items }) => html`<${Section} title="Hours by ${view.by}"
-    more=${html`<span>choose a name or a column for the plot</span>`}>
-  ${!items.length ? html`<${Empty}>Nothing has run in this time.<//>` : html`<div class="wrap"><table>
-    <thead><tr><th>Name</th>${Object.entries(columns).map(([plot, title]) => html`
-      <th class="num"><a href=${linkTo(view, { plot })}>${title}</a></th>`)}</tr></thead>
-    <tbody>${items.map((x) => html`<tr key=${x.name}>
-      <td>${x.name ? html`<a href=${linkTo(view, { name: x.name })}>${x.name}</a>` : 'no owner'}</td>
-      ${Object.keys(columns).map((key) => html`<td class="num">${hours(x[key])}</td>`)}</tr>`)}</tbody></table>
-    </div>`}<//>`;
+/** @type {import('../table.js').Column[]} */
+const sumColumns = [
+  ['Name', (x) => (x.name ? html`<a href=${linkWith({ name: x.name })}>${x.name}</a>` : 'no owner'), 'name'],
+  ...Object.entries(columns).map(([plot, title]) => /** @type {import('../table.js').Column} */ ([
+    title, (x) => html`<a href=${linkWith({ plot })}>${hours(x[plot])}</a>`, 'num'])),
+];
 
 /** @param {{query: URLSearchParams}} props */
 export function Usage({ query }) {
@@ -63,14 +58,13 @@ export function Usage({ query }) {
   };
   const asked = new URLSearchParams({ since: `${view.days}d`, by: view.by, [view.by]: view.name });
   const [usage, why] = usePolled(`v1/usage?${asked}`, 30_000);
-  /** @param {string} text @param {boolean} isOn @param {Partial<View>} changes */
-  const tab = (text, isOn, changes) => html`<a href=${linkTo(view, changes)} aria-current=${isOn ? 'true' : null}>
-    ${text}</a>`;
   return html`<main class="usage">
-    <div class="tabs">
-      ${['product', 'owner'].map((by) => tab(`all ${by}s`, by === view.by && !view.name, { by, name: '' }))}
-      ${spans.map((days) => tab(`${days} days`, days === view.days, { days }))}</div>
+    <div class="tabs">${['product', 'owner'].map((by) => html`
+        <${Tab} to=${{ by, name: '' }} isOn=${by === view.by && !view.name}>all ${by}s<//>`)}
+      ${spans.map((days) => html`<${Tab} to=${{ days }} isOn=${days === view.days}>${days} days<//>`)}</div>
     <${Trouble} why=${why} />
     ${usage && html`<${Days} view=${view} days=${usage.days ?? []} />
-      <${Sums} view=${view} items=${usage.items ?? []} />`}</main>`;
+      <${Section} title="Hours by ${view.by}" more=${html`<span>choose a name or a number for the plot</span>`}>
+        <${Table} columns=${sumColumns} rows=${usage.items ?? []}
+          empty="Nothing has run in this time." /><//>`}</main>`;
 }
