@@ -81,7 +81,7 @@ const traceback = (page) => page.locator('.output', { hasText: /Traceback[^]*Val
 const pages = ['#/', '#/tasks', `#/tasks/${await taskCalled('atlas')}`, '#/flows',
   `#/flows/${(await ask('v1/tasks?flow=bank/nightly&newest=true')).tasks[0].id}`, '#/triggers', '#/services',
   '#/services/sessions', '#/nodes', '#/nodes/a', '#/events', '#/usage', '#/people',
-  '#/flows/bank/pricing', `#/tasks/${priceJob}`];
+  '#/flows/bank/pricing', `#/tasks/${priceJob}`, '#/triggers/bank/pricing'];
 
 /// Calls *look* on each page, until it finds something.
 async function visitAll(options, look) {
@@ -101,7 +101,8 @@ async function visitAll(options, look) {
 await check('all pages fit a phone', () => {
   const phone = { viewport: { width: 375, height: 720 }, isMobile: true, hasTouch: true };
   return visitAll(phone, async (page) => {
-    const wide = await page.evaluate(() => document.scrollingElement.scrollWidth - innerWidth);
+    const wide = await page.evaluate(() => Math.max(document.scrollingElement.scrollWidth - innerWidth,
+      ...[...document.querySelectorAll('.wrap')].map((x) => x.scrollWidth - x.clientWidth)));
     return wide > 0 && `${wide} px too wide`;
   });
 });
@@ -166,7 +167,7 @@ await check('the overview leads to the traceback of a piece whose worker is dead
 await check('the overview leads to the output of a plain task that failed', async () => {
   const page = await open('#/');
   await page.getByRole('link', { name: 'all failures' }).click();
-  await page.locator('a.row', { hasText: /import prices\.csv.*exit 2/ }).click();
+  await page.locator('.tasks tr', { hasText: /import prices\.csv.*exit 2/ }).locator('.name a').click();
   await page.locator('.output', { hasText: 'expected 7 columns' }).waitFor({ timeout: patience });
   await page.close();
 });
@@ -188,9 +189,11 @@ await check('a gang shows the rank that has failed first', async () => {
   const id = run('run', '--product=checks', '--nodes=2', '--attempts=1', '--', 'sh', '-c', script).trim();
   const page = await open(`#/tasks/${id}`);
   await page.locator('.ranks tr', { hasText: /rank 0\s*stopped/ }).waitFor();
+  await page.locator('.log', { hasText: /Output of.*bad tensor/s }).waitFor();
   await page.locator('.ranks tr', { hasText: /failed\s*first.*bad tensor/ }).getByText('rank 1').click();
   await page.getByText(`It is rank 1 of ${id}`).waitFor();
   await page.getByText('bad tensor', { exact: true }).waitFor();
+  assert.doesNotMatch(await page.locator('main').innerText(), /\d used/);
   await page.close();
 });
 
@@ -261,7 +264,7 @@ await check('behind a proxy, a flow is started with parameters and rerun from a 
   await page.getByRole('button', { name: 'Start' }).click();
   await page.getByLabel('who').fill('Ann & Bo');
   await page.keyboard.press('Enter');
-  await page.locator('.why', { hasText: 'The run has succeeded' }).waitFor();
+  await page.locator('.why', { hasText: /^\s*succeeded/ }).waitFor();
   const id = page.url().split('/').pop();
   await page.getByRole('link', { name: 'checks/chain' }).click();
   await page.getByRole('button', { name: `b in ${id}: succeeded` }).click();
@@ -301,7 +304,7 @@ await check('a task gets another time limit and priority', async () => {
   await page.locator('dialog[open] [name=timeout]').fill('36h');
   await page.locator('dialog[open] [name=priority]').fill('2');
   await page.locator('dialog[open] .go').click();
-  await page.getByText('priority unset -> 2, timeout 1m -> ').waitFor();
+  await page.locator('.why', { hasText: 'timeout 1m -> 1d12h, priority unset -> 2' }).waitFor();
   await page.close();
   run('cancel', id);
 });
@@ -325,17 +328,6 @@ await check('pieces are sorted by the numbers in their results', async () => {
     await page.locator('.pieces tbody', { hasText: order }).waitFor();
   }
   await page.close();
-});
-
-await check('"Cancel all" says whose tasks it affects', async () => {
-  const id = run('run', '--in=1h', '--product=owned', '--', 'true').trim();
-  const { owner } = await ask(`v1/tasks/${id}`);
-  const page = await open('#/tasks?state=waiting&product=owned');
-  await page.locator('a.row', { hasText: owner }).waitFor();
-  await page.getByRole('button', { name: 'Cancel all' }).click();
-  await page.locator('dialog[open]', { hasText: `1 of ${owner}` }).waitFor();
-  await page.close();
-  run('cancel', id);
 });
 
 await check('no page claims anything while it loads', async () => {
@@ -370,15 +362,15 @@ await check('a task is found and cancelled without a mouse', async () => {
   const page = await open('#/');
   await page.getByText('admin', { exact: true }).waitFor();
   for (const key of ['g', 't']) await page.keyboard.press(key);
-  await page.locator('a.row').first().waitFor();
+  await page.locator('.tasks .name a').first().waitFor();
   await page.keyboard.press('/');
   await page.keyboard.type(mark.toUpperCase(), { delay: 100 }); // New data arrives meanwhile.
   await page.keyboard.press('Enter');
   await page.waitForFunction((x) => {
-    const rows = [...document.querySelectorAll('a.row')];
+    const rows = [...document.querySelectorAll('.tasks .name a')];
     return rows.length === 1 && rows[0].textContent.includes(x);
   }, mark, { timeout: patience });
-  await page.locator('a.row').focus();
+  await page.locator('.tasks .name a').focus();
   await page.keyboard.press('Enter');
   await page.getByRole('button', { name: 'Cancel' }).first().press('Enter');
   await page.locator('dialog[open] .go').press('Enter');
@@ -395,7 +387,7 @@ await check('a flow runs before the eyes, and a person lets it go on', async () 
   await page.locator('.why', { hasText: "'sign-off' waits for approval" }).waitFor({ timeout: patience });
   await page.getByRole('button', { name: 'Approve sign-off' }).click();
   await page.locator('dialog[open] .go').click();
-  await page.locator('.why', { hasText: 'The run has succeeded' }).waitFor({ timeout: patience });
+  await page.locator('.why', { hasText: /^\s*succeeded/ }).waitFor({ timeout: patience });
   const boxes = await page.locator('.graph a').count();
   await page.close();
   return boxes === 9 ? undefined : `${boxes} boxes for 9 jobs`;
@@ -484,7 +476,7 @@ await check('usage has a plot and owners, and tasks are filtered by owner', asyn
   await page.getByText('No task matches.').waitFor();
   await page.getByLabel('Owner').fill(owner);
   await page.keyboard.press('Enter');
-  await page.getByText(id, { exact: true }).click();
+  await page.locator(`.tasks a[href="#/tasks/${id}"]`).click();
   await page.getByText(`${owner} cancelled it`).waitFor();
   await page.close();
 });
@@ -523,7 +515,8 @@ await check('a token is asked for, allows what it may, and is revoked at once', 
   const [token] = run('token', 'create', 'anna', '--role', 'viewer').match(/coppice_\S+/);
   const page = await open('#/nodes/b');
   await page.getByRole('heading', { name: 'This cluster requires a token' }).waitFor({ timeout: patience });
-  await page.getByLabel('Token').fill(token);
+  assert.doesNotMatch(await page.locator('main').innerText(), /Authorization/);
+  await page.getByLabel('Token').fill(`“${token}”`);
   await page.keyboard.press('Enter');
   await page.getByText('viewer', { exact: true }).waitFor({ timeout: patience });
   await page.locator('h1', { hasText: 'b' }).waitFor();

@@ -8,6 +8,7 @@ const [address, folder] = process.argv.slice(2);
 const desk = { width: 1280, height: 800 };
 const runs = await (await fetch(`${address}v1/tasks?flow=bank/nightly&newest=true&limit=1`)).json();
 const failed = await (await fetch(`${address}v1/tasks?flow=bank/pricing&newest=true&limit=1`)).json();
+const pipeline = await (await fetch(`${address}v1/tasks?flow=genome/variants&newest=true&limit=1`)).json();
 const pictures = [
   ['overview', '#/', { viewport: desk }],
   ['service', '#/services/sessions', { viewport: { width: 1280, height: 620 } }],
@@ -15,17 +16,18 @@ const pictures = [
   ['grid', '#/flows/bank/pricing', { viewport: { width: 1280, height: 560 } }],
   ['traceback', `#/tasks/${failed.tasks[0].causeId}`, { viewport: { width: 1280, height: 560 } }],
   ['tasks', '#/tasks', { viewport: { width: 1280, height: 520 } }],
-  ['phone', '#/', { viewport: { width: 375, height: 720 }, isMobile: true }],
+  ['samples', `#/flows/${pipeline.tasks[0].id}`, { viewport: desk }, '.samples'],
+  ['phone', '#/', { viewport: { width: 390, height: 720 }, isMobile: true }],
 ];
 
 const browser = await startBrowser();
-for (const [name, hash, options] of pictures) {
+for (const [name, hash, options, part] of pictures) {
   const page = await browser.newPage({ colorScheme: 'light', ...options });
   await page.goto(address + hash);
   await page.locator('main section').first().waitFor();
   // Rates need two samples.
   await page.waitForTimeout(4500);
-  await page.screenshot({ path: `${folder}/${name}.png` });
+  await (part ? page.locator(part) : page).screenshot({ path: `${folder}/${name}.png` });
   await page.close();
 }
 await browser.close();

@@ -79,10 +79,16 @@ test('floods keep their end, in bounded space', () => {
   for (const unit of ['\n', 'a line\n', 'x', '\x1b[31ma\x1b[32mb', '\x1b[300Cx\n', '\x1b[2K\x1b[300Cx', '\x1b]']) {
     const lines = linesOf(unit.repeat(300_000 / unit.length), '\n\x1b[mthe end');
     assert.equal(lines.at(-1).text, 'the end');
-    assert.ok(lines.length < 21_000 && lines.flatMap((x) => x.spans).length < 70_000, JSON.stringify(unit));
+    assert.ok(lines.flatMap((x) => x.spans).filter((x) => x.style).length < 50_000, JSON.stringify(unit));
+    assert.ok(lines.reduce((n, x) => n + x.text.length, 0) < 2_500_000, JSON.stringify(unit));
     assert.ok(lines.every((x, i) => x.number === lines[0].number + i && x.text.length <= 40_000));
   }
-  assert.equal(linesOf('\n'.repeat(100_000)).at(-1).number, 99_999);
+  const empty = linesOf('\n'.repeat(800_000));
+  assert.ok(empty.length < 750_000 && empty.at(-1).number === 799_999);
+});
+
+test('a MiB of short lines is kept whole', () => {
+  assert.equal(linesOf('1\n'.repeat(2 ** 19))[0].number, 0);
 });
 
 test('search takes its text literally, in any case and across colours', () => {
