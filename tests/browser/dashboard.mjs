@@ -24,7 +24,11 @@ let failed = 0;
 async function open(hash, options = {}, at = address) {
   const page = await browser.newPage({ viewport: { width: 1280, height: 800 }, reducedMotion: 'reduce', ...options });
   const complain = (text) => complaints.push(`${hash}: ${text}`);
-  page.on('console', (x) => ['error', 'warning'].includes(x.type()) && complain(x.text()));
+  page.on('console', (x) => {
+    const text = `${x.text()} ${x.location().url}`;
+    // A task can end while its usage is being asked for.
+    if (['error', 'warning'].includes(x.type()) && !/status of 409 .*\/usage$/.test(text)) complain(text);
+  });
   page.on('pageerror', (x) => complain(x.message));
   page.on('dialog', (x) => {
     complain('a script of a task ran');
