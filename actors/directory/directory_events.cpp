@@ -14,6 +14,7 @@
 #include "runtime/text/spelling.hpp"
 #include "storage/query/people_query.hpp"
 #include "storage/rows/node_list_rows.hpp"
+#include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/tables/formats.hpp"
 
@@ -60,6 +61,17 @@ directory_state::reply_handler directory_state::noting(const lead_info& to,
   auto& note = *command.mutable_note();
   note.set_text(wish);
   note.set_by(x.by());
+  // The members of that product may see the event.
+  auto product = only_product_in(x.change_flows().change());
+  if (x.service().has_apply())
+    product = x.service().apply().run_as().product();
+  else if (x.has_service())
+    read_cluster([&](const table_view& view) {
+      if (auto row = get_service(view, service_in(x.service())))
+        product = row->spec().run_as().product();
+    });
+  if (!product.empty())
+    note.add_products(product);
   if (auto& who = x.invited().holder(); who.kind() == proto::Identity::CLIENT)
     note.set_data(invitation_data(who));
   return [this, log = to.replicator, command, f](proto::Reply& reply) {

@@ -9,6 +9,7 @@
 #include "planning/format_needs.hpp"
 #include "runtime/members/member_rights.hpp"
 #include "runtime/os/log.hpp"
+#include "runtime/request/wish.hpp"
 #include "runtime/service/instance_name.hpp"
 #include "runtime/service/service_owners.hpp"
 #include "runtime/service/service_rules.hpp"
@@ -35,28 +36,6 @@ constexpr int64_t max_wait_ms = 10'000;
 constexpr auto drop_timeout = std::chrono::seconds{30};
 
 constexpr auto proof_timeout = std::chrono::seconds{20};
-
-/// Returns the name of the service that *x* is about.
-std::string service_in(const proto::ServiceRequest& x) {
-  switch (x.action_case()) {
-    case proto::ServiceRequest::kApply:
-      return x.apply().name();
-    case proto::ServiceRequest::kMove:
-      return x.move().substr(0, x.move().find('/'));
-    case proto::ServiceRequest::kPin:
-      return x.pin().service();
-    case proto::ServiceRequest::kKill:
-      return x.kill().substr(0, x.kill().find('/'));
-    case proto::ServiceRequest::kStop:
-      return x.stop();
-    case proto::ServiceRequest::kStart:
-      return x.start();
-    case proto::ServiceRequest::kRestart:
-      return x.restart();
-    default:
-      return x.remove();
-  }
-}
 
 } // namespace
 

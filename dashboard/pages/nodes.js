@@ -5,7 +5,7 @@
 import { html } from '../base.js';
 import { askTasks, isMember, isStale, memoryOf, useLive, usePolled } from '../api.js';
 import { Action } from '../dialog.js';
-import { Ago, Bar, Empty, Mark, Section, Spark, State, Taken, Title, Trouble } from '../parts.js';
+import { Ago, Bar, Empty, Mark, Section, Spark, State, Taken, TaskLink, Title, Trouble } from '../parts.js';
 import { History } from '../plot.js';
 import { Table } from '../table.js';
 import { bytes, count, describeUsage, gpus, plural, processors, titleOf, toneOf, took } from '../words.js';
@@ -96,6 +96,14 @@ function Parts({ name }) {
     <ul class="tree">${parts.map((x) => html`<${Part} key=${x.name} part=${x} slowest=${slowest} />`)}</ul><//>`;
 }
 
+/** @type {import('../table.js').Column[]} */
+const taskColumns = [
+  ['', (x) => html`<${State} of=${x.shown} />`],
+  ['', (x) => html`<${TaskLink} x=${x}>${titleOf(x)}<//> <span class="soft">${x.owner}</span>`, 'cut'],
+  ['', (x) => x.usage && describeUsage(x.usage), 'num soft'],
+  ['', (x) => x.product && `${Math.floor(x.progress?.percent ?? 0)}% done`, 'num soft'],
+];
+
 function RunsHere({ name }) {
   const live = useLive();
   const [reply, why] = usePolled(`v1/tasks?node=${name}&newest=true&limit=100`, 2000, askTasks);
@@ -103,11 +111,7 @@ function RunsHere({ name }) {
   const services = (live.services.services ?? []).filter((x) => x.places?.some((y) => y.node === name));
   return html`<${Section} title="Runs here"><${Trouble} why=${why} />
     ${reply && !tasks.length && !services.length && html`<${Empty}>Nothing.<//>`}
-    ${tasks.map((x) => html`<a class="look" key=${x.id} href="#/tasks/${x.id}"><${State} of=${x.shown} />
-      <span>${titleOf(x)} <span class="soft">${x.owner}</span></span>
-      <span class="soft">${x.usage && `${describeUsage(x.usage)}, `}
-        ${x.product && `${Math.floor(x.progress?.percent ?? 0)}% done`}</span>
-      </a>`)}
+    <${Table} columns=${taskColumns} rows=${tasks} />
     ${reply?.next && html`<p class="inside soft">These are the newest ${tasks.length}.</p>`}
     ${services.map((x) => html`<a class="look" key=${x.spec.name} href="#/services/${x.spec.name}">
       <${State} of=${x.shown} /><span>service ${x.spec.name}</span></a>`)}<//>`;

@@ -9,7 +9,7 @@ import { Table } from '../table.js';
 import { bytes, clock, count, parametersOf, plural, titleOf, toneOf } from '../words.js';
 import { Fleets, nodeMemory } from './nodes.js';
 import { ServiceMemory } from './services.js';
-import { TaskActions, decisions } from './task_actions.js';
+import { Decision } from './task_actions.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
@@ -36,16 +36,10 @@ function Concerns({ live }) {
       and ${all.length - most} more: 'coppice status' lists all</p>`}<//>`;
 }
 
-/** @param {{run: Json, path: string}} props *path* names a job of the run. */
-function Decision({ run, path }) {
-  const [job] = usePolled(`v1/tasks/${encodeURIComponent(`${run.id}/${path}`)}`);
-  return job && html`<${TaskActions} task=${job} run=${run} only=${decisions} />`;
-}
-
 /** @type {import('../table.js').Column[]} */
 const approvalColumns = [
-  ['', ({ run, path }) => html`<${TaskLink} x=${run}><b>${run.product}/${run.name}</b> ${run.id}: ${path}<//>`, 'name'],
-  ['', ({ run }) => parametersOf(run), 'cut soft'],
+  ['', ({ run, path }) => html`<${TaskLink} x=${run}><b>${run.product}/${run.name}</b> ${run.id}: ${path}<//>
+    ${' '}<span class="soft">${parametersOf(run)}</span>`, 'name'],
   ['', (x) => html`<${Decision} ...${x} />`, 'buttons'],
 ];
 

@@ -11,16 +11,17 @@ import { Table } from '../table.js';
 import { clock, count, hasEnded, isBad, plural, toneOf, took } from '../words.js';
 import { Files } from './files.js';
 import { Samples } from './samples.js';
-import { TaskActions, decisions } from './task_actions.js';
+import { Decision, TaskActions } from './task_actions.js';
 
 /** @typedef {import('../words.js').Json} Json */
 
 const jobsPath = (id) => `v1/tasks/${id}/jobs?limit=3000`;
 
-/// Returns the duration of each job in the last successful run, by name.
-function useUsual(flow) {
-  const [runs] = usePolled(flow ? `v1/tasks?flow=${flow}&state=succeeded&newest=true&limit=1` : null, 60_000, askTasks);
-  const [jobs] = usePolled(runs?.tasks.length ? jobsPath(runs.tasks[0].id) : null, 60_000, askTasks);
+/// Returns the duration of each job in the last successful run other than *id*, by name.
+function useUsual(flow, id) {
+  const [runs] = usePolled(flow ? `v1/tasks?flow=${flow}&state=succeeded&newest=true&limit=2` : null, 60_000, askTasks);
+  const other = runs?.tasks.find((x) => x.id !== id);
+  const [jobs] = usePolled(other ? jobsPath(other.id) : null, 60_000, askTasks);
   return new Map(jobs?.tasks.map((x) => [x.name, Number(x.shown.tookMs ?? 0)]));
 }
 
@@ -41,6 +42,9 @@ function noteOf({ jobs }) {
   if (failed) return html`<${Cause} of=${failed} />`;
   const [{ pieces, shown }] = jobs;
   if (jobs.length > 1) return null;
+  if (jobs[0].state === 'SKIPPED' && pieces?.succeeded) {
+    return `${shown.note}; ${count(pieces.succeeded)} of ${plural(pieces.count, 'piece')} succeeded`;
+  }
   if (!pieces || jobs[0].state !== 'SUCCEEDED') return shown.note;
   return [plural(pieces.count, 'piece'), ...['failed', 'skipped', 'reused'].filter((x) => pieces[x])
     .map((x) => `${count(pieces[x])} ${x}`)].join(', ');
@@ -88,7 +92,7 @@ const timeLeft = (x) => (hasEnded(x.state) ? 0 : Math.max(0, x.usualMs - Number(
 export function Run({ run, why, notes, query, children }) {
   const [list, trouble] = usePolled(jobsPath(run.id), 1000, askTasks);
   const flow = run.spec?.flow;
-  const usual = useUsual(flow?.flow?.name);
+  const usual = useUsual(flow?.flow?.name, run.id);
   if (!list) return html`<main><${Trouble} why=${why ?? trouble} /></main>`;
   const names = new Map(list.tasks.map((x) => [x.id, x.name]));
   const jobs = inOrder(list.tasks.map((x) => ({
@@ -104,7 +108,7 @@ export function Run({ run, why, notes, query, children }) {
     <${Title} sub=${html`run ${run.id}${run.shown.time && ` for ${run.shown.time}`}, submitted
         ${' '}<${When} ms=${run.submittedMs} />${parameters && `, with ${parameters}`}`}
       actions=${html`${jobs.filter((x) => x.approval).map((x) => html`
-        <${TaskActions} key=${x.id} task=${x} run=${run} only=${decisions} />`)}<${TaskActions} task=${run} />`}>
+        <${Decision} key=${x.id} run=${run} path=${x.name} />`)}<${TaskActions} task=${run} />`}>
       ${flow?.flow?.name ? html`<a href="#/flows/${flow.flow.name}">${flow.flow.name}</a>` : run.name}<//>
     <${Trouble} why=${why ?? trouble} />
     <${Story} run=${run} jobs=${jobs} failed=${failed} way=${way} endMs=${endMs}>${notes}<//>

@@ -3,7 +3,7 @@
 
 // What users can do with a task, a run or a job. The server says which actions the state allows.
 import { html } from '../base.js';
-import { ask, may, mayChange, mayEdit, mayStop, myName } from '../api.js';
+import { ask, may, mayChange, mayEdit, mayStop, myName, usePolled } from '../api.js';
 import { Action } from '../dialog.js';
 import { spanOf, took } from '../words.js';
 
@@ -34,10 +34,10 @@ const optionsIn = ({ env = '', ...rest }) => [
 /** @param {Json} reply A `ChangeReply`. */
 const describeChange = ({ what, notes = [] }) => [`Changed: ${what || 'nothing'}`, ...notes].join('; ');
 
-/** Asks what a retry would do. @param {string} id @param {string} [query] */
-async function previewRetry(id, query = '') {
+/** Asks what a retry would do. @param {string} id @param {string} query @param {string} [remark] */
+async function previewRetry(id, query, remark) {
   const { shown } = await ask(`v1/tasks/${id}/retry-preview${query}`);
-  return { what: shown.lines, version: shown.version };
+  return { what: [...shown.lines, remark], version: shown.version };
 }
 
 /** @param {Json} x */
@@ -74,7 +74,6 @@ const actions = {
   change: [mayEdit, (x, path) => ({
     name: 'Change',
     what: [`Time limits and priority apply to ${x.id} at once, and the rest from its next attempt on.`],
-    version: undefined, // Only the changed fields are sent, and they mean the same in every state.
     fields: [...fieldsOf(x), { name: 'force', label: 'Even if it stops at once', type: 'flag', afterConflict: true }],
     request: ({ force, ...rest }) => ({
       path: `${path}/options?force=${Boolean(force)}`, body: { options: optionsIn(rest) },
@@ -83,7 +82,8 @@ const actions = {
   })],
   retry: [mayChange, (x, path) => ({
     name: 'Try again',
-    preview: () => previewRetry(x.id),
+    preview: () => previewRetry(x.id, '', x.spec?.reuse && x.pieces?.succeeded
+      && 'But with reuse, new variables make all pieces run again. To correct one piece, use its page.'),
     fields: mayEdit(x) ? fieldsOf(x) : [],
     request: (values) => (optionsIn(values).length
       ? { path: `${path}/options?retry=true`, body: { options: optionsIn(values) }, done: describeChange }
@@ -133,4 +133,11 @@ export const TaskActions = ({ task, run = task, only }) => (task.shown.actions ?
   .map((/** @type {string} */ x) => html`<${Action} key=${x}
     ...${{ version: task.shown.version, ...actions[x][1](task, `v1/tasks/${task.id}`) }} />`);
 
-export const decisions = ['approve', 'reject'];
+/**
+ * Approves or rejects a job. It loads the job itself, because the versions in a list do not cover changes.
+ * @param {{run: Json, path: string}} props *path* names a job of the run.
+ */
+export function Decision({ run, path }) {
+  const [job] = usePolled(`v1/tasks/${encodeURIComponent(`${run.id}/${path}`)}`, 1000);
+  return job && html`<${TaskActions} task=${job} run=${run} only=${['approve', 'reject']} />`;
+}

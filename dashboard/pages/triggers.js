@@ -45,7 +45,8 @@ function Actions({ item }) {
     resume: ['Resume', 'resume', `${name} is due again from now on, and fires for the events in its backlog.`],
     discard: ['Discard and resume', 'resume?discard=true',
       `${name} drops the ${plural(item.backlog, 'event')} in its backlog, and is due again from now on.`],
-    fire: ['Fire', 'fire', `${name} fires once now, in addition to its schedule.`],
+    fire: ['Fire', 'fire', `${name} fires once now, ${triggerOf(item).schedule?.on
+      ? 'without an event, so placeholders for its data have no value' : 'in addition to its schedule'}.`],
   };
   return item.shown.actions.filter((x) => x === 'fire' || mayChange(item.definition)).map((x) => html`
     <${Action} key=${x} name=${offers[x][0]} path="v1/triggers/${name}/${offers[x][1]}" what=${[offers[x][2]]}

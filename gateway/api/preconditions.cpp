@@ -20,6 +20,7 @@ result<proto::Request> read_task_version(const call& x, bool is_retry) {
     return ask_retry_preview(x);
   proto::Request request;
   request.mutable_get()->add_ids(COPPICE_TRY(task(x)));
+  request.mutable_get()->set_full(true);
   return request;
 }
 
@@ -112,6 +113,14 @@ std::string_view expected_version(const call& x) {
   return trim(http::find_header(x.headers, "if-match"), "\" ");
 }
 
+/// Returns the part of a version that matters to an action. New options mean
+/// the same in every state of a task, so only its last change counts for them.
+std::string_view relevant_part(const routed_call& x, std::string_view version) {
+  auto sets_options = x.what->operation == "setTaskOptions"
+                      || x.what->operation == "changeTask";
+  return sets_options ? version.substr(version.find('/') + 1) : version;
+}
+
 } // namespace
 
 bool has_precondition(const routed_call& x) {
@@ -124,7 +133,8 @@ std::optional<http::response> check_precondition(const routed_call& x,
   if (reply.has_error())
     return refused(reply.error());
   auto found = x.what->object.find(x.x, reply);
-  if (found.version() == expected_version(x.x))
+  if (relevant_part(x, found.version())
+      == relevant_part(x, expected_version(x.x)))
     return std::nullopt;
   return http::problem(
     412, "changed",

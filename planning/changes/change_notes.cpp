@@ -11,6 +11,8 @@
 #include "storage/rows/failure_copies.hpp"
 #include "storage/rows/spec_reader.hpp"
 
+#include <algorithm>
+
 namespace coppice {
 
 namespace {
@@ -91,8 +93,15 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
       !text.empty() && request.retry() && !request.fresh())
     out.push_back("warning: " + text);
   if (!later.empty() && !job.flow() && job.succeeded() > 0)
-    out.push_back("the pieces that have succeeded do not run again: "
-                  + std::to_string(job.succeeded()));
+    out.push_back(
+      (after.reuse()
+           && std::ranges::any_of(
+             changed_options(request.change(), x.spec, after),
+             changes_reuse_key)
+         ? "reuse compares these options, so a retry also runs the pieces that "
+           "have succeeded: "
+         : "the pieces that have succeeded do not run again: ")
+      + std::to_string(job.succeeded()));
   if (has_ended(x.row.state()) && x.row.state() != proto::SUCCEEDED
       && !request.retry())
     out.push_back("it has ended; to run it again: coppice retry "

@@ -8,6 +8,7 @@
 #include "runtime/stable_hash.hpp"
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/strings.hpp"
+#include "storage/rows/change_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
 
@@ -76,6 +77,9 @@ public:
     state_ += std::format("{} {} {} {};", to_string(id),
                           static_cast<int>(row.state()), row.attempt(),
                           has_ended(row.state()) ? row.changed_ms() : 0);
+    auto changes = get_change(view_, id);
+    for (auto& change : changes.history())
+      state_ += std::to_string(change.at_ms());
     return row;
   }
 
@@ -102,14 +106,13 @@ private:
   }
 
   void add_single(const task_id& id, const proto::TaskRow& row) {
-    if (is_distributed(row))
-      lines_.push_back("It runs " + unfinished_pieces(row)
-                       + ". Those that have succeeded are kept.");
-    else if (get_checkpoint(view_, id))
-      lines_.emplace_back(
-        "It is queued again, and resumes from its checkpoint.");
-    else
-      lines_.emplace_back("It is queued again, and starts from the beginning.");
+    lines_.push_back(
+      to_string(id)
+      + (is_distributed(row) ? " runs " + unfinished_pieces(row)
+                                 + ". Those that have succeeded are kept."
+         : get_checkpoint(view_, id)
+           ? " is queued again, and resumes from its checkpoint."
+           : " is queued again, and starts from the beginning."));
   }
 
   void add_round(const task_id& run, const proto::TaskRow& row) {
@@ -126,7 +129,7 @@ private:
       read(id);
       jobs.push_back(std::format(
         "{} ({}{})", definition.name(), state_name(job->state()),
-        is_distributed(*job) ? ", " + unfinished_pieces(*job) : ""));
+        is_distributed(*job) ? ", " + unfinished_pieces(*job) + " left" : ""));
     }
     add_list("These jobs of run " + to_string(run) + " run again", jobs);
   }

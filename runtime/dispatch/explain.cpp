@@ -157,7 +157,8 @@ void explain_live(const proto::Task& x, int64_t now_ms, bool is_preparing,
   if (x.has_pieces() || x.has_jobs())
     return explain_pieces(x, out);
   auto attempt = "attempt " + std::to_string(x.attempt());
-  auto since = span(x.changed_ms(), now_ms) + " ago";
+  auto since
+    = span(x.began_ms() != 0 ? x.began_ms() : x.changed_ms(), now_ms) + " ago";
   if (x.state() == proto::RUNNING) {
     out.push_back(attempt + (is_preparing ? " is being prepared" : " runs")
                   + " on node " + x.node() + ", which got it " + since);

@@ -36,7 +36,7 @@ std::string verb_of_retry(const auto& x) {
 std::string verb_of_change(const proto::ChangeRequest& x) {
   auto options = join(x.change().options(), ", ");
   if (options.empty())
-    return x.retry() ? "retry task" : "restart task";
+    return x.retry() ? "retry task" : x.now() ? "restart task" : "";
   return "change " + options + (x.retry() ? " and retry task" : " of task");
 }
 

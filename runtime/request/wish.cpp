@@ -3,12 +3,14 @@
 
 #include "runtime/request/wish.hpp"
 
+#include "runtime/flow/flow_start.hpp"
 #include "runtime/share/product_limits.hpp"
 #include "runtime/text/duration.hpp"
 #include "runtime/text/strings.hpp"
 #include "runtime/text/utf8.hpp"
 
 #include <chrono>
+#include <set>
 
 namespace coppice {
 
@@ -188,6 +190,40 @@ std::string wish(const proto::Request& x) {
 
 std::string wish_of(const proto::Request& x) {
   return std::string{utf8_prefix(wish(x), longest_wish)};
+}
+
+std::string service_in(const proto::ServiceRequest& x) {
+  switch (x.action_case()) {
+    case proto::ServiceRequest::kApply:
+      return x.apply().name();
+    case proto::ServiceRequest::kMove:
+      return x.move().substr(0, x.move().find('/'));
+    case proto::ServiceRequest::kPin:
+      return x.pin().service();
+    case proto::ServiceRequest::kKill:
+      return x.kill().substr(0, x.kill().find('/'));
+    case proto::ServiceRequest::kStop:
+      return x.stop();
+    case proto::ServiceRequest::kStart:
+      return x.start();
+    case proto::ServiceRequest::kRestart:
+      return x.restart();
+    default:
+      return x.remove();
+  }
+}
+
+std::string only_product_in(const proto::DefinitionCommand& x) {
+  std::set<std::string> all;
+  for (auto& flow : x.put())
+    all.insert(product_of_flow(flow.name()));
+  for (auto& trigger : x.put_triggers())
+    all.insert(product_of_flow(trigger.name()));
+  for (auto* names : {&x.remove(), &x.remove_triggers(), &x.pause(),
+                      &x.resume(), &x.discard()})
+    for (auto& name : *names)
+      all.insert(product_of_flow(name));
+  return all.size() == 1 ? *all.begin() : "";
 }
 
 } // namespace coppice

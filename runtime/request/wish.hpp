@@ -14,4 +14,11 @@ namespace coppice {
 /// other requests. Changes to tasks are too many for that list.
 std::string wish_of(const proto::Request& x);
 
+/// Returns the name of the service that *x* is about.
+std::string service_in(const proto::ServiceRequest& x);
+
+/// Returns the product of all flows and triggers in *x*; empty if they have
+/// several.
+std::string only_product_in(const proto::DefinitionCommand& x);
+
 } // namespace coppice

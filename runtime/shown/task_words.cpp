@@ -63,7 +63,7 @@ std::vector<std::string> actions_on_task(const proto::Task& x) {
 
 /// Later attempts do not count: a task that keeps failing could otherwise never
 /// be cancelled.
-std::string version_of_task(const proto::Task& x) {
+std::string version_of_state(const proto::Task& x) {
   if (has_ended(x.state()) || x.has_approval())
     return std::format("{}-{}-{}", static_cast<int>(x.state()), x.attempt(),
                        x.changed_ms());
@@ -72,9 +72,17 @@ std::string version_of_task(const proto::Task& x) {
                      x.queued(), x.paused(), x.cancel_requested());
 }
 
+std::string version_of_task(const proto::Task& x) {
+  int64_t changed_ms = 0;
+  for (auto& action : x.actions())
+    if (action.kind() == proto::TaskAction::CHANGED)
+      changed_ms = action.at_ms();
+  return std::format("{}/{}", version_of_state(x), changed_ms);
+}
+
 void add_current_options(const proto::TaskSpec& x, proto::Shown& out) {
   for (auto* key : {"ram", "cpus", "timeout", "attempt_timeout", "priority"})
-    if (auto text = describe_option(key, x); text != "unset")
+    if (auto text = describe_option(key, x); text != "unset" && text != "0s")
       (*out.mutable_options())[key] = text;
 }
 
@@ -132,7 +140,7 @@ std::string result_note(const proto::Task& x) {
 
 std::optional<int64_t> running_time(const proto::Task& x, int64_t now_ms) {
   if (x.began_ms() == 0 || x.state() == proto::WAITING
-      || x.state() == proto::SKIPPED)
+      || x.state() == proto::SKIPPED || x.reason() == proto::REJECTED)
     return std::nullopt;
   auto end = !has_ended(x.state())  ? now_ms
              : x.ran_until_ms() > 0 ? x.ran_until_ms()

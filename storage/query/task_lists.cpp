@@ -8,6 +8,7 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/private_env.hpp"
 #include "runtime/spec/spec_check.hpp"
+#include "runtime/task/task_state.hpp"
 #include "runtime/text/message_text.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/text/utf8.hpp"
@@ -40,10 +41,25 @@ constexpr size_t max_queued_runs = 1'000;
 /// Total size of specs and dependencies at which a page is full.
 constexpr size_t max_bytes = size_t{1} << 20;
 
+/// Otherwise, the filter for a node selects only the tasks that run there.
+bool names_ended_state(const proto::ListRequest& what) {
+  return std::ranges::any_of(what.states(), [](int x) {
+    return has_ended(static_cast<proto::TaskState>(x));
+  });
+}
+
+bool is_on_node(const table_view& view, const proto::ListRequest& what,
+                const task_id& id, const proto::Task& x) {
+  if (!has_ended(x.state()) || !names_ended_state(what))
+    return what.node() == x.node();
+  auto last = get_attempt(view, id, x.attempt());
+  return last && last->node() == what.node();
+}
+
 bool selected(const table_view& view, const proto::ListRequest& what,
               const task_id& id, const proto::Task& x) {
   if ((!what.kind().empty() && what.kind() != x.kind())
-      || (!what.node().empty() && what.node() != x.node())
+      || (!what.node().empty() && !is_on_node(view, what, id, x))
       || !is_owner_wanted(x.owner(), what.owner()))
     return false;
   if (!what.flow().empty()
@@ -96,8 +112,7 @@ std::optional<task_list> list_with(const proto::ListRequest& what) {
   auto& states = what.states();
   auto succeeded
     = std::find(states.begin(), states.end(), proto::SUCCEEDED) != states.end();
-  // Ended tasks are on no node.
-  if (!what.node().empty() || (!states.empty() && !succeeded))
+  if (!succeeded && (!states.empty() || !what.node().empty()))
     return task_list::unsuccessful;
   return std::nullopt;
 }
@@ -112,7 +127,7 @@ task_filter filter_for(const table_view& view, const proto::ListRequest& what) {
     out.terms.push_back({owner_term(what.owner())});
   if (!what.name().empty())
     out.terms.push_back({name_term(what.name())});
-  if (!what.node().empty())
+  if (!what.node().empty() && !names_ended_state(what))
     out.terms.push_back({state_term(proto::LEASED)});
   if (!what.states().empty())
     out.terms.emplace_back();

@@ -163,6 +163,10 @@ void add_latest(const table_view& view, const task_id& id,
   auto last = get_attempt(view, id, row.attempt());
   if (!last)
     return;
+  // A job that was cancelled before its rerun has done nothing in this round.
+  if (row.state() == proto::CANCELLED && last->outcome() == proto::SUCCEEDED
+      && last->ended_ms() < out.changed_ms())
+    return out.clear_began_ms();
   if (!is_active)
     *out.mutable_progress() = last->progress();
   if (row.cancel_requested() && last->ended_ms() < out.changed_ms())

@@ -107,7 +107,8 @@ await check('all pages fit a phone', () => {
   return visitAll(phone, async (page) => {
     const wide = await page.evaluate(() => Math.max(document.scrollingElement.scrollWidth - innerWidth,
       ...[...document.querySelectorAll('.wrap')].map((x) => x.scrollWidth - x.clientWidth)));
-    return wide > 0 && `${wide} px too wide`;
+    const squeezed = await page.locator('td.name').evaluateAll((all) => all.some((x) => x.clientWidth === 0));
+    return (wide > 0 && `${wide} px too wide`) || (squeezed && 'a name has no room');
   });
 });
 

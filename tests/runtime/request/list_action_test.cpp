@@ -74,3 +74,12 @@ CAF_TEST(counting and submitting are no actions) {
   x.mutable_submit();
   CAF_CHECK(!action_of(x));
 }
+
+CAF_TEST(a change without options is an action only if it restarts) {
+  proto::Request x;
+  x.set_by("client ann");
+  x.mutable_change();
+  CAF_CHECK(!action_of(x));
+  x.mutable_change()->set_now(true);
+  CAF_CHECK(action_of(x).value().text == "restart task");
+}

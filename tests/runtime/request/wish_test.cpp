@@ -21,6 +21,9 @@ CAF_TEST(what people want of the cluster has words) {
   change.add_put()->set_name("p/f");
   change.add_pause("p/t");
   CAF_CHECK_EQUAL(wish_of(x), "define flow p/f; pause trigger p/t");
+  CAF_CHECK_EQUAL(only_product_in(change), "p");
+  change.add_remove("other/f");
+  CAF_CHECK_EQUAL(only_product_in(change), "");
   x.mutable_part()->set_node("w1");
   x.mutable_part()->add_path("worker");
   x.mutable_part()->set_inspect(true);
