@@ -140,7 +140,8 @@ std::string result_note(const proto::Task& x) {
 
 std::optional<int64_t> running_time(const proto::Task& x, int64_t now_ms) {
   if (x.began_ms() == 0 || x.state() == proto::WAITING
-      || x.state() == proto::SKIPPED || x.reason() == proto::REJECTED)
+      || x.state() == proto::SKIPPED
+      || (x.reason() == proto::REJECTED && !x.has_jobs()))
     return std::nullopt;
   auto end = !has_ended(x.state())  ? now_ms
              : x.ran_until_ms() > 0 ? x.ran_until_ms()

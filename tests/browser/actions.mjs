@@ -81,7 +81,8 @@ await check('an approval stays the one that was opened, also from the overview',
   await reach(run, 'SUCCEEDED');
   ann.run('retry', run, '--from=staging');
   await eventually(() => ann.run('reject', `${run}/staging`));
-  await page.locator('.graph a', { hasText: /^\s*staging\s*cancelled\s*$/ }).waitFor();
+  await page.locator('.timeline tr', { hasText: /staging\s*cancelled\s*ann rejected it/ }).waitFor();
+  await page.locator('.why', { hasText: /cancelled; \d/ }).waitFor();
   await page.goto(`${address}#/events?text=APPROVE`);
   await eventually(async () => assert.deepEqual(await page.locator('tbody td:last-child').allTextContents(),
     ['client ann', 'client olga']));
@@ -261,6 +262,7 @@ piece_name = "{{item.sample}}"
 command = "touch out"
 [jobs.count]
 each = ["trim"]
+keep_going = true
 command = "sh -c 'touch out; test {{item.sample}} = liver'"`, 'apply', '-');
   await reach(start(ann, 'one/align'), 'FAILED');
   const run = start(ann, 'one/align');

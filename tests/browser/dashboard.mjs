@@ -320,7 +320,7 @@ await check('a running task shows its usage, and its node lists it first', async
   await page.locator('.measures', { hasText: /Processors \d\.\d\d of 1 booked/ }).locator('canvas').nth(1).waitFor();
   await page.locator('.why a[href^="#/nodes/"]').click();
   await page.getByText('The machine has a load of').waitFor();
-  await page.locator(`main > section a[href="#/tasks/${id}"]`, { hasText: 'CPU' }).waitFor();
+  await page.locator(`main > section tr:has(a[href="#/tasks/${id}"])`, { hasText: 'CPU' }).waitFor();
   await page.close();
 });
 

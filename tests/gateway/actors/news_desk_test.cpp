@@ -138,7 +138,7 @@ CAF_TEST(however many look the cluster is asked once) {
   wait(first);
   auto alone = known->asked;
   follow(second, always);
-  CAF_CHECK(second.find("event: nodes\ndata: {\"nodes\":[{\"name\":\"n1\"}]}")
+  CAF_CHECK(second.find("event: nodes\ndata: {\"nodes\":[{\"name\":\"n1\",")
             != std::string::npos);
   CAF_CHECK_EQUAL(known->asked, alone);
   wait(first);

@@ -235,7 +235,7 @@ CAF_TEST(only what changes nothing is for viewers) {
     CAF_MESSAGE(std::string{x.operation});
     auto is_open = x.path == "/healthz" || x.path == "/readyz";
     CAF_CHECK_EQUAL(x.least == proto::TOKEN_ROLE_UNKNOWN, is_open);
-    auto is_private = x.path == "/v1/people"
+    auto is_private = x.path == "/v1/people" || x.operation == "previewRetry"
                       || x.path.starts_with("/v1/folders")
                       || x.path.starts_with("/v1/checkpoints");
     // That changes only the caller's own sign-in.

@@ -59,6 +59,10 @@ constexpr route_row route_rows[] = {
   {"POST", "/v1/tasks/TASK/approve", op, reach::own},
   {"POST", "/v1/tasks/TASK/reject", op, reach::own},
   {"POST", "/v1/tasks/TASK/change", op, reach::own, R"({"priority": 1})"},
+  {"POST", "/v1/tasks/TASK/options", op, reach::own, R"({"options": ["priority=1"]})"},
+  {"GET", "/v1/tasks/TASK/retry-preview", op, reach::own},
+  {"POST", "/v1/tasks/cancel-waiting", op, reach::anything}, // Each of its steps is checked.
+  {"POST", "/v1/tasks/retry-failed", op, reach::anything},
   {"POST", "/v1/tasks/cancel", op, reach::own, R"({"ids": ["TASK"]})"},
   {"POST", "/v1/tasks/retry", op, reach::own, R"({"ids": ["TASK"]})"},
 
@@ -102,6 +106,8 @@ constexpr route_row route_rows[] = {
   {"GET", "/v1/events", viewer, reach::anything},
   {"POST", "/v1/events/e", op, reach::anything},
 
+  {"POST", "/v1/services/SERVICE/start", op, reach::anything},
+  {"POST", "/v1/services/SERVICE/stop", op, reach::anything},
   {"GET", "/v1/services", viewer, reach::anything},
   {"GET", "/v1/services/SERVICE", viewer, reach::anything},
   {"GET", "/v1/services/SERVICE/logs", viewer, reach::anything},

@@ -145,7 +145,11 @@ def check_http(x, y):
             if path.endswith(("/changes", "/progress", "/sign-in")) or "/events/" in path:
                 continue
             status, text = x.http(y.other, method.upper(), target)
-            assert y.hidden not in text and (method == "get" or status >= 400), (method, target, status, text)
+            # An action on a list answers with what it would change.
+            is_on_list = path.endswith(("/cancel-waiting", "/retry-failed"))
+            is_own = is_on_list and set(json.loads(text).get("owners", {})) <= {y.other}
+            is_harmless = method == "get" or status >= 400 or is_own
+            assert y.hidden not in text and is_harmless, (method, target, status, text)
     assert x.http(y.other, "GET", "/metrics")[0] == x.http(y.other, "GET", f"/s/{y.service}/")[0] == 403
     assert x.http(y.other, "POST", "/v1/tasks", {"kind": "exec", "exec": {"argv": ["true"]}})[0] == 201
     assert x.task(y.task)["state"] == "RUNNING"

@@ -59,7 +59,7 @@ CAF_TEST(each role may send these requests and no others) {
               "store_files",    "folder",         "regenerate_task",
               "remove_outputs", "change",         "checkpoint",
               "attach",         "attach_service", "remove_environment",
-              "find_work"});
+              "find_work",      "preview_retry",  "list_action"});
   CAF_CHECK(allowed_to(proto::OPERATOR) == may);
   may.insert({"forget_node", "manager", "backup", "bind", "tokens", "token",
               "part", "stop_node", "stop", "invite", "trust", "limits",

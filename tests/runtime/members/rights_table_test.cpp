@@ -81,6 +81,8 @@ constexpr rights_row rights_rows[] = {
   {"emit", op, reach::anything},
   {"cancel", op, reach::own, R"({"ids": ["TASK"]})"},
   {"retry", op, reach::own, R"({"ids": ["TASK"]})"},
+  {"preview_retry", op, reach::own, R"({"ids": ["TASK"]})"},
+  {"list_action", op, reach::anything}, // Each of its steps is checked.
   {"hold", op, reach::own, R"({"ids": ["TASK"]})"},
   {"retry_latest", op, reach::own, R"({"id": "TASK"})"},
   {"change", op, reach::own, R"({"id": "TASK"})"},
@@ -106,7 +108,7 @@ constexpr rights_row rights_rows[] = {
   {"journal", node}, {"vitals", node}, {"ended", node}, {"follow", node}, {"mirror", node},
   {"check_in", node}, {"sweep_files", node}, {"file_marks", node}, {"attach_files", node},
   {"found_files", node}, {"demand", node}, {"invited", node}, {"chunks", node},
-  {"check_change", node}, {"check_token", node}, {"match_inputs", node},
+  {"check_change", node}, {"check_token", node}, {"match_inputs", node}, {"record", node},
 };
 // clang-format on
 

@@ -27,6 +27,10 @@ proto::Shown shown_of(proto::Task x) {
   return x.shown();
 }
 
+std::string took_of(const proto::Task& x) {
+  return shown_of(x).took();
+}
+
 std::string actions_of(const proto::Shown& x) {
   return join(x.actions(), " ");
 }
@@ -36,13 +40,13 @@ std::string actions_of(const proto::Shown& x) {
 CAF_TEST(the time of a task leaves out all waiting) {
   auto x = task_in(proto::CANCELLED, 0);
   x.set_changed_ms(900'000);
-  CAF_CHECK_EQUAL(shown_of(x).took(), "");
+  CAF_CHECK_EQUAL(took_of(x), "");
   x.set_began_ms(300'000);
-  CAF_CHECK_EQUAL(shown_of(x).took(), "10m");
+  CAF_CHECK_EQUAL(took_of(x), "10m");
   x.set_ran_until_ms(305'000);
-  CAF_CHECK_EQUAL(shown_of(x).took(), "5.0s");
+  CAF_CHECK_EQUAL(took_of(x), "5.0s");
   x.set_state(proto::WAITING);
-  CAF_CHECK_EQUAL(shown_of(x).took(), "");
+  CAF_CHECK_EQUAL(took_of(x), "");
 }
 
 CAF_TEST(a pause holds a run but not a running attempt) {
@@ -80,20 +84,20 @@ CAF_TEST(the results of many pieces are not called lost) {
 CAF_TEST(a firing with a run was skipped and not missed) {
   proto::LastRun x;
   x.set_state(proto::SKIPPED);
-  CAF_CHECK_EQUAL(show_last_run(x).state(), "missed");
+  CAF_CHECK(show_last_run(x).state() == "missed");
   x.set_id("1.1.1");
-  CAF_CHECK_EQUAL(show_last_run(x).state(), "skipped");
+  CAF_CHECK(show_last_run(x).state() == "skipped");
 }
 
 CAF_TEST(a trigger says why it has no next time) {
   proto::TriggersReply::Item x;
   auto& schedule
     = *x.mutable_definition()->mutable_trigger()->mutable_schedule();
-  CAF_CHECK_EQUAL(show_trigger(x, shown_now).state(), "never");
+  CAF_CHECK(show_trigger(x, shown_now).state() == "never");
   schedule.add_on("paid");
-  CAF_CHECK_EQUAL(show_trigger(x, shown_now).state(), "on its event");
+  CAF_CHECK(show_trigger(x, shown_now).state() == "on its event");
   x.set_trouble("there is no flow one/gone");
-  CAF_CHECK_EQUAL(show_trigger(x, shown_now).state(), "cannot start");
+  CAF_CHECK(show_trigger(x, shown_now).state() == "cannot start");
 }
 
 CAF_TEST(only what can work is offered for nodes and services) {
