@@ -8,7 +8,7 @@ import { date, day, minute, toneOf, took } from './words.js';
 
 /** @typedef {import('./words.js').Json} Json */
 
-// The state is shown by shape and word as well as by colour.
+/** The state is shown by shape and word as well as by colour. @type {Record<string, string>} */
 const shapes = {
   ok: 'M3 6.5 5.2 8.7 9.2 3.8', bad: 'M3.5 3.5l5 5M8.5 3.5l-5 5', run: 'M4.3 3.2 9 6l-4.7 2.8z',
   wait: 'M6 3.5V6l1.8 1.2', off: 'M3.5 6h5', warn: 'M6 3v3.6M6 8.7v.1', note: 'M6 5.4V9M6 3.2v.1',
@@ -29,12 +29,13 @@ export const Ago = ({ ms }) => {
   return Number(ms) ? html`<time title=${date(ms)}>${took(Date.now() - ms)}</time>` : html`<span>-</span>`;
 };
 
+/** @param {{percent?: number, tone?: string, label?: string}} props */
 export const Bar = ({ percent = 0, tone = 'run', label }) => html`
   <span class="bar ${tone}" role="progressbar" aria-valuenow=${Math.round(percent)}
       aria-label=${label ?? 'done'}>
     <i style=${{ width: `${Math.min(100, percent)}%` }}></i></span>`;
 
-/// A bar with its percentage.
+/** A bar with its percentage. @param {{percent?: number, tone?: string, width?: string}} props */
 export const Done = ({ percent = 0, tone, width }) => html`
   <span class="done" style=${width && { width }}><${Bar} percent=${percent} tone=${tone} />
     <span class="num">${Math.floor(percent)}%</span></span>`;

@@ -40,6 +40,7 @@ function doesOf(item) {
 /** @param {{item: Json}} props */
 function Actions({ item }) {
   const name = nameOf(item);
+  /** @type {Record<string, string[]>} */
   const offers = {
     pause: ['Pause', 'pause', `${name} starts nothing until it is resumed. Emitted events wait in its backlog.`],
     resume: ['Resume', 'resume', `${name} is due again from now on, and fires for the events in its backlog.`],
@@ -48,7 +49,9 @@ function Actions({ item }) {
     fire: ['Fire', 'fire', `${name} fires once now, ${triggerOf(item).schedule?.on
       ? 'without an event, so placeholders for its data have no value' : 'in addition to its schedule'}.`],
   };
-  return item.shown.actions.filter((x) => x === 'fire' || mayChange(item.definition)).map((x) => html`
+  /** @type {string[]} */
+  const actions = item.shown.actions;
+  return actions.filter((x) => x === 'fire' || mayChange(item.definition)).map((x) => html`
     <${Action} key=${x} name=${offers[x][0]} path="v1/triggers/${name}/${offers[x][1]}" what=${[offers[x][2]]}
     version=${item.shown.version} />`);
 }
@@ -76,8 +79,12 @@ const TriggerTable = ({ items, empty }) => html`
 export function Schedule({ flow }) {
   const [all, why] = usePolled('v1/triggers', 2000, askTriggers);
   return html`<${Trouble} why=${why} />${all && html`<${Section} title="Schedule"><${TriggerTable}
-    items=${all.filter((x) => flowOf(x) === flow).slice(0, pageSize)} empty="No trigger starts it." /><//>`}`;
+    items=${all.filter((/** @type {Json} */ x) => flowOf(x) === flow).slice(0, pageSize)}
+    empty="No trigger starts it." /><//>`}`;
 }
+
+/** @type {import('../table.js').Column[]} */
+const timeColumns = [['', (x) => x.replace('T', ' ').replace(/[Z+-][\d:]*$/, ' $&')]];
 
 /** @param {Json[]} all */
 function summaryOf(all) {
@@ -94,7 +101,7 @@ export function Triggers({ query }) {
   const [all, why] = usePolled('v1/triggers', 2000, askTriggers);
   const from = Number(query.get('after')) || 0;
   return html`<main><${Trouble} why=${why} />
-    ${all?.length > 0 && html`<section class="why"><p>${summaryOf(all)}</p></section>`}
+    ${all?.length > 0 && html`<section class="why"><p>${summaryOf(/** @type {Json[]} */ (all))}</p></section>`}
     <${Section} title="Triggers"><${TriggerTable} items=${all?.slice(from, from + pageSize)}
         empty="There are none. 'coppice apply FILE' defines them." />
       <${Pager} isFirst=${!from} next=${from + pageSize < all?.length && { after: from + pageSize }} /><//></main>`;
@@ -125,7 +132,7 @@ export function Trigger({ name }) {
       ${item.backlog && html`<p class="soft">${plural(item.backlog, 'event')} in its backlog.</p>`}
       ${item.definition.owner && html`<p class="soft">Owner: ${item.definition.owner}</p>`}</section>
     ${next?.times && html`<${Section} title="Next times" more=${html`<span>${schedule.zone ?? 'UTC'}</span>`}>
-      <${Table} columns=${[['', (x) => x.replace('T', ' ').replace(/[Z+-][\d:]*$/, ' $&')]]} rows=${next.times} /><//>`}
+      <${Table} columns=${timeColumns} rows=${next.times} /><//>`}
     <${Section} title="Last firings"><${Table} columns=${firingColumns} rows=${history && (history.firings ?? [])}
       empty="It has not fired yet." /><//></main>`;
 }

@@ -252,7 +252,7 @@ await check('Back returns to the same place in a list', async () => {
 
 await check('a pipeline shows its samples by steps, and its pieces with their columns', async () => {
   const rows = ['liver', 'lung'].map((x) => ({ sample: x, lane: 'L1', reads: `${x}.fq`, batch: '7', site: 'x' }));
-  ann.feed(`flow = "one/align"
+  const flow = `flow = "one/align"
 [defaults]
 reuse = true
 output = "out"
@@ -262,9 +262,10 @@ piece_name = "{{item.sample}}"
 command = "touch out"
 [jobs.count]
 each = ["trim"]
-keep_going = true
-command = "sh -c 'touch out; test {{item.sample}} = liver'"`, 'apply', '-');
-  await reach(start(ann, 'one/align'), 'FAILED');
+command = "sh -c 'touch out; test {{item.sample}} = liver'"`;
+  ann.feed(`${flow}\nmax_failed = 1`, 'apply', '-');
+  await reach(start(ann, 'one/align'), 'SUCCEEDED');
+  ann.feed(flow, 'apply', '-');
   const run = start(ann, 'one/align');
   const page = await ann.open(`flows/${run}`);
   await page.locator('.samples tr', { hasText: /liver.*reused.*reused/ }).waitFor();

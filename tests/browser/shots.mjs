@@ -6,18 +6,14 @@ import { startBrowser } from './browser.mjs';
 
 const [address, folder] = process.argv.slice(2);
 const desk = { width: 1280, height: 800 };
-const runs = await (await fetch(`${address}v1/tasks?flow=bank/nightly&newest=true&limit=1`)).json();
 const failed = await (await fetch(`${address}v1/tasks?flow=bank/pricing&newest=true&limit=1`)).json();
 const pipeline = await (await fetch(`${address}v1/tasks?flow=genome/variants&newest=true&limit=1`)).json();
 const pictures = [
   ['overview', '#/', { viewport: desk }],
   ['service', '#/services/sessions', { viewport: { width: 1280, height: 620 } }],
-  ['flow', `#/flows/${runs.tasks[0].id}`, { viewport: { width: 1280, height: 680 }, colorScheme: 'dark' }],
   ['grid', '#/flows/bank/pricing', { viewport: { width: 1280, height: 560 } }],
   ['traceback', `#/tasks/${failed.tasks[0].causeId}`, { viewport: { width: 1280, height: 560 } }],
-  ['tasks', '#/tasks', { viewport: { width: 1280, height: 520 } }],
   ['samples', `#/flows/${pipeline.tasks[0].id}`, { viewport: desk }, '.samples'],
-  ['phone', '#/', { viewport: { width: 390, height: 720 }, isMobile: true }],
 ];
 
 const browser = await startBrowser();
