@@ -14,11 +14,15 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <array>
 #include <cerrno>
 #include <cstring>
+#include <format>
 #include <fstream>
 #include <limits>
+#include <map>
 #include <optional>
+#include <span>
 #include <system_error>
 #include <utility>
 #include <vector>
@@ -63,10 +67,10 @@ error unknown_account() {
           "the other end has closed, or is in another network namespace"};
 }
 
-error missing_tcp_diag() {
+error unsupported_lookup() {
   return {ec::forbidden,
-          "this kernel cannot tell who owns a connection; load its module "
-          "tcp_diag, or use TLS, or use node.insecure = yes and --connect"};
+          "this kernel cannot tell who owns a connection; use TLS, or use "
+          "node.insecure = yes and --connect"};
 }
 
 /// Looks up one TCP socket, as sock_diag(7) describes. If no connection has
@@ -86,7 +90,7 @@ result<inet_diag_msg> find_tcp_socket(sa_family_t family,
     ::socket(AF_NETLINK, SOCK_DGRAM | SOCK_CLOEXEC, NETLINK_SOCK_DIAG)};
   if (!fd && errno != EMFILE && errno != ENFILE && errno != ENOMEM
       && errno != ENOBUFS)
-    return missing_tcp_diag();
+    return unsupported_lookup();
   // The kernel has replied when `send` returns.
   if (!fd || ::send(fd.get(), &query, sizeof(query), 0) < 0
       || ::recv(fd.get(), &reply, sizeof(reply), MSG_DONTWAIT) < 0)
@@ -98,8 +102,56 @@ result<inet_diag_msg> find_tcp_socket(sa_family_t family,
   return reply.body;
 }
 
+/// Returns an address and port as /proc/net/tcp6 prints them.
+std::string table_address(sa_family_t family, std::span<const uint32_t, 4> x,
+                          uint16_t port) {
+  return family == AF_INET ? std::format("{:024X}{:08X}:{:04X}", htonl(0xffff),
+                                         x[0], ntohs(port))
+                           : std::format("{:08X}{:08X}{:08X}{:08X}:{:04X}",
+                                         x[0], x[1], x[2], x[3], ntohs(port));
+}
+
+/// Does the same as `find_tcp_socket` by reading the list of all sockets. That
+/// takes milliseconds, but also works under an emulator or without tcp_diag.
+result<inet_diag_msg> find_listed_socket(sa_family_t family,
+                                         const inet_diag_sockid& id) {
+  constexpr std::array<uint32_t, 4> any{};
+  const auto near = table_address(family, id.idiag_src, id.idiag_sport);
+  const auto far = table_address(family, id.idiag_dst, id.idiag_dport);
+  const auto any_v4 = table_address(AF_INET, any, id.idiag_sport);
+  const auto any_v6 = table_address(AF_INET6, any, id.idiag_sport);
+  const auto v4_prefix = any_v4.substr(0, 24);
+  std::map<uid_t, inet_diag_msg> listeners;
+  for (auto& [file, prefix] : {std::pair{"/proc/net/tcp", v4_prefix},
+                               std::pair{"/proc/net/tcp6", std::string{}}}) {
+    std::ifstream table{file};
+    std::string local;
+    std::string remote;
+    std::string unused;
+    unsigned state = 0;
+    inet_diag_msg x{};
+    while (std::getline(table, unused) >> unused >> local >> remote >> std::hex
+           >> state >> std::dec >> unused >> unused >> unused >> x.idiag_uid
+           >> unused >> x.idiag_inode) {
+      x.idiag_state = static_cast<uint8_t>(state);
+      local.insert(0, prefix);
+      if (state != TCP_LISTEN && local == near && prefix + remote == far)
+        return x;
+      if (state == TCP_LISTEN
+          && (local == near || local == any_v6
+              || (local == any_v4 && near.starts_with(v4_prefix))))
+        listeners[x.idiag_uid] = x;
+    }
+  }
+  // The list does not tell which of several listeners would accept.
+  if (listeners.size() != 1)
+    return unknown_account();
+  return listeners.begin()->second;
+}
+
 result<uid_t> tcp_peer_account(int fd, const socket_address& peer,
-                               socket_origin origin) {
+                               socket_origin origin,
+                               decltype(find_tcp_socket) find) {
   auto own = address_of(fd, ::getsockname);
   if (!own)
     return unknown_account();
@@ -111,16 +163,17 @@ result<uid_t> tcp_peer_account(int fd, const socket_address& peer,
   // The listener is read first: a connection that still waits afterwards has
   // waited for that listener, and not for an earlier one.
   auto listener = origin == socket_origin::dialled
-                    ? find_tcp_socket(peer.any.sa_family, id)
+                    ? find(peer.any.sa_family, id)
                     : unknown_account();
   id.idiag_dport = own_port;
-  auto found = find_tcp_socket(peer.any.sa_family, id);
+  auto found = find(peer.any.sa_family, id);
   // A kernel without tcp_diag does not find this process's own end either.
   if (!found && found.error().code == ec::not_found) {
     std::swap(id.idiag_src, id.idiag_dst);
     std::swap(id.idiag_sport, id.idiag_dport);
-    if (auto x = find_tcp_socket(peer.any.sa_family, id); !x)
-      found = x.error().code == ec::not_found ? missing_tcp_diag() : x.error();
+    if (auto x = find(peer.any.sa_family, id); !x)
+      found
+        = x.error().code == ec::not_found ? unsupported_lookup() : x.error();
   }
   // After a reset, another connection may have the same addresses.
   if (!address_of(fd, ::getpeername))
@@ -167,8 +220,11 @@ result<uid_t> peer_account(int fd, socket_origin origin) {
   auto peer = address_of(fd, ::getpeername);
   if (!peer)
     return unknown_account();
-  auto x = peer->any.sa_family == AF_UNIX ? unix_peer_account(fd)
-                                          : tcp_peer_account(fd, *peer, origin);
+  auto x = peer->any.sa_family == AF_UNIX
+             ? unix_peer_account(fd)
+             : tcp_peer_account(fd, *peer, origin, find_tcp_socket);
+  if (!x && x.error().code == ec::forbidden)
+    x = tcp_peer_account(fd, *peer, origin, find_listed_socket);
   if (x && x.value() == overflow_uid)
     return error{
       ec::forbidden,

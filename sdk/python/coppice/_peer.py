@@ -43,6 +43,30 @@ def find_socket(family: int, near: tuple[str, int], far: tuple[str, int]) -> Fou
     return Found(*struct.unpack_from("=17xB62xII", reply))
 
 
+def table_address(host: str, port: int) -> str:
+    """Returns an address as /proc/net/tcp6 prints it."""
+    packed = socket.inet_pton(socket.AF_INET6, host if ":" in host else f"::ffff:{host}")
+    return "".join(f"{x:08X}" for x in struct.unpack("=4I", packed)) + f":{port:04X}"
+
+
+def find_listed_socket(_family: int, near: tuple[str, int], far: tuple[str, int]) -> Found:
+    """Does the same as `find_socket` more slowly, but also under an emulator or without tcp_diag."""
+    ends = [table_address(*x[:2]) for x in (near, far)]
+    any_v4, any_v6 = (table_address(x, near[1]) for x in ("0.0.0.0", "::"))
+    accepting = {ends[0], any_v6, any_v4 if ends[0].startswith(any_v4[:24]) else any_v6}
+    listeners = {}
+    for table in pathlib.Path("/proc/net").glob("tcp*"):
+        prefix = any_v4[:24] if table.name == "tcp" else ""
+        for row in map(str.split, table.read_text().splitlines()[1:]):
+            found = Found(int(row[3], 16), int(row[7]), int(row[9]))
+            if found.state != LISTEN and [prefix + x for x in row[1:3]] == ends:
+                return found
+            if found.state == LISTEN and prefix + row[1] in accepting:
+                listeners[found.uid] = found
+    # The list does not tell which of several listeners would accept.
+    return listeners.popitem()[1] if len(listeners) == 1 else Found()
+
+
 def is_unmapped(uid: int) -> bool:
     """Returns whether *uid* stands for all accounts which this user namespace does not map."""
     return (uid == int(pathlib.Path("/proc/sys/kernel/overflowuid").read_text())
@@ -58,12 +82,15 @@ def reason_to_distrust(dialled: socket.socket) -> str | None:
     if sys.platform != "linux" or not ipaddress.ip_address(peer[0].removeprefix("::ffff:")).is_loopback:
         return None
     import pwd  # Windows does not have it.
-    # The listener is read first: a connection that still waits afterwards has waited for that listener.
-    listener, found = (find_socket(dialled.family, peer, (own[0], port)) for port in (0, own[1]))
-    has_diag = found.state or find_socket(dialled.family, own, peer).state
-    dialled.getpeername()  # Raises after a reset.
-    if not has_diag:
-        return "this kernel cannot tell who owns it without the module tcp_diag"
+    for find in find_socket, find_listed_socket:
+        # The listener is read first: a connection that still waits afterwards has waited for that listener.
+        listener, found = (find(dialled.family, peer, (own[0], port)) for port in (0, own[1]))
+        is_supported = found.state or find(dialled.family, own, peer).state
+        dialled.getpeername()  # Raises after a reset.
+        if is_supported:
+            break
+    else:
+        return "this kernel cannot tell who owns it"
     if found.state == LISTEN or not found.inode and found.state in (ESTABLISHED, SYN_RECV):
         found = listener
     if not found.inode:

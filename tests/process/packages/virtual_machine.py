@@ -26,7 +26,7 @@ class Machine:
         # The kernel package is only unpacked, because the guest needs no initrd.
         image = clean.run("apt-cache depends linux-image-cloud-amd64 | sed -n 's/.*Depends: //p'").strip()
         clean.run(f"cd /tmp; apt-get download -qq {image}; dpkg -x {image}_*.deb kernel")
-        # A node needs the modules inet_diag and tcp_diag to learn who has connected.
+        # A node uses the modules inet_diag and tcp_diag to learn who has connected.
         clean.run("cp -a /tmp/kernel/lib/modules /lib/; depmod $(ls /lib/modules)")
         self.kernel = shutil.copy(next(clean.folder.glob("tmp/kernel/boot/vmlinuz-*")), self.folder)
         for file in pathlib.Path(__file__).parent.glob("*_guest.py"):

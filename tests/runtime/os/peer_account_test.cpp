@@ -7,12 +7,20 @@
 
 #include <caf/test/unit_test.hpp>
 
+#include <linux/filter.h>
+#include <linux/seccomp.h>
 #include <netinet/in.h>
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <array>
+#include <cerrno>
+#include <cstddef>
 #include <optional>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -60,9 +68,30 @@ struct waiting_connection {
   unique_fd client;
 };
 
+/// Makes `socket` fail in this thread, as qemu-user does for sock_diag.
+bool refuse_new_sockets() {
+  std::array<sock_filter, 4> rules{{
+    BPF_STMT(BPF_LD | BPF_W | BPF_ABS, offsetof(seccomp_data, nr)),
+    BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_socket, 0, 1),
+    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPROTONOSUPPORT),
+    BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
+  }};
+  const sock_fprog filter{rules.size(), rules.data()};
+  return ::prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0
+         && ::prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &filter) == 0;
+}
+
+/// Also checks that the answer is the same without sock_diag.
 std::optional<uid_t> seen_from(const unique_fd& fd, socket_origin origin) {
-  auto x = peer_account(fd.get(), origin);
-  return x ? std::optional{x.value()} : std::nullopt;
+  auto look = [&] {
+    auto x = peer_account(fd.get(), origin);
+    return x ? std::optional{x.value()} : std::nullopt;
+  };
+  auto out = look();
+  auto is_same = false;
+  std::thread{[&] { is_same = refuse_new_sockets() && look() == out; }}.join();
+  CAF_CHECK(is_same);
+  return out;
 }
 
 void await_hangup(const unique_fd& fd) {
@@ -82,9 +111,12 @@ using enum socket_origin;
 
 CAF_TEST(each end finds the other on every form of loopback) {
   std::vector<std::pair<const char*, const char*>> places{
-    {"127.0.0.1", "127.0.0.1"}, {"127.0.0.2", "127.0.0.2"}};
+    {"127.0.0.1", "127.0.0.1"},
+    {"127.0.0.2", "127.0.0.2"},
+    {"0.0.0.0", "127.0.0.1"}};
   if (has_ipv6())
     places.insert(places.end(), {{"::1", "::1"},
+                                 {"::", "::1"},
                                  {"::ffff:127.0.0.1", "127.0.0.1"},
                                  {"127.0.0.1", "::ffff:127.0.0.1"}});
   for (auto [listens_on, dials] : places) {
