@@ -19,6 +19,7 @@
 #include <ranges>
 #include <set>
 #include <utility>
+#include <vector>
 
 namespace coppice {
 
@@ -103,6 +104,9 @@ void task_tracker_state::propose_changes() {
   if (changes.in_flight > 0)
     return;
   std::set<task_id> wholes;
+  // Nothing is proposed until all are planned. Otherwise a command could be
+  // applied in between, and the plans after it would be stale.
+  std::vector<std::pair<proto::Command, outcome_handler>> planned;
   for (auto& all = changes.requests;
        !all.empty() && changes.in_flight < changes.window;) {
     change_plan plan;
@@ -122,7 +126,7 @@ void task_tracker_state::propose_changes() {
         return ok();
       });
     if (must_wait)
-      return;
+      break;
     auto request = std::move(all.front());
     all.pop_front();
     if (reply.has_error() || !plan.command.has_change()) {
@@ -137,11 +141,14 @@ void task_tracker_state::propose_changes() {
     command.set_based_on(command.based_on() + place);
     plan.command.set_by(request.by);
     changes.proposed.emplace(place, std::move(request));
-    propose(std::move(plan.command),
-            [this, place, task = id.value(), reply](proto::Outcome& outcome) {
-              on_changed(place, task, outcome, reply);
-            });
+    planned.emplace_back(
+      std::move(plan.command),
+      [this, place, task = id.value(), reply](proto::Outcome& outcome) {
+        on_changed(place, task, outcome, reply);
+      });
   }
+  for (auto& [command, handler] : planned)
+    propose(std::move(command), std::move(handler));
 }
 
 void task_tracker_state::on_changed(size_t place, const task_id& id,
