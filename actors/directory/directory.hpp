@@ -282,6 +282,16 @@ struct directory_state {
   /// Like `noting`, for what a user does to tasks and runs.
   reply_handler recording(const proto::Request& x, reply_handler f);
 
+  /// An action, and the replies that wait until it is recorded.
+  struct action_batch {
+    proto::NoteCommand note;
+    std::vector<std::function<void()>> replies;
+  };
+
+  /// Has the cluster's leader record *x*, and then the next batch of the same
+  /// command.
+  void send_action(action_batch x);
+
   /// Adds an action to the list of events.
   void record(const lead_info& to, const proto::NoteCommand& x,
               const reply_handler& f);
@@ -561,6 +571,10 @@ struct directory_state {
   std::map<uint64_t, question> questions;
 
   uint64_t last_question = 0;
+
+  /// For each command whose action is being recorded, by author and key: what
+  /// it has done since. So thousands of requests cost only a few log entries.
+  std::map<std::pair<std::string, std::string>, action_batch> next_actions;
 
   /// Unanswered requests for tasks.
   std::map<uint64_t, lease_walk_ptr> lease_walks;

@@ -108,16 +108,38 @@ directory_state::recording(const proto::Request& x, reply_handler f) {
       });
       if (!note)
         return f(reply);
-      proto::Request request;
-      *request.mutable_record() = std::move(*note);
-      auto answer = std::make_shared<proto::Reply>(std::move(reply));
-      ask(cluster_group, std::move(request), [answer, f](proto::Reply& said) {
+      auto kept = std::make_shared<proto::Reply>(std::move(reply));
+      auto answer = [f, kept] { f(*kept); };
+      if (note->key().empty()
+          || next_actions.try_emplace({note->by(), note->key()}).second)
+        return send_action({std::move(*note), {std::move(answer)}});
+      auto& next = next_actions[{note->by(), note->key()}];
+      if (next.replies.empty())
+        next.note = std::move(*note);
+      else
+        add_to_action(next.note, *note);
+      next.replies.emplace_back(std::move(answer));
+    };
+}
+
+void directory_state::send_action(action_batch x) {
+  proto::Request request;
+  *request.mutable_record() = x.note;
+  ask(cluster_group, std::move(request),
+      [this, x = std::move(x)](proto::Reply& said) {
         if (said.has_error())
           log::warn("{} could not record who changed a task: {}", name,
                     said.error().message());
-        f(*answer);
+        for (auto& reply : x.replies)
+          reply();
+        auto next = next_actions.find({x.note.by(), x.note.key()});
+        if (next == next_actions.end())
+          return;
+        if (next->second.replies.empty())
+          next_actions.erase(next);
+        else
+          send_action(std::exchange(next->second, {}));
       });
-    };
 }
 
 void directory_state::record(const lead_info& to, const proto::NoteCommand& x,

@@ -102,6 +102,8 @@ std::optional<user_action> action_of(const proto::Request& x) {
                   x.command_key()};
   if (x.has_fire() || x.has_start_flow())
     out.product = product_of_flow(started_name(x));
+  out.only_sets_options
+    = x.has_change() && !x.change().retry() && !x.change().now();
   return out;
 }
 
@@ -109,7 +111,7 @@ std::optional<proto::NoteCommand>
 note_of_action(const user_action& x, const proto::Reply& reply,
                const std::function<std::string(uint32_t)>& product_name) {
   auto tasks = affected_tasks(reply);
-  if (tasks.empty())
+  if (tasks.empty() || (x.only_sets_options && reply.change().what().empty()))
     return std::nullopt;
   proto::NoteCommand out;
   out.set_is_action(true);

@@ -5,6 +5,7 @@
 
 #include "proto/api.pb.h"
 
+#include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -22,6 +23,8 @@ struct user_action {
   uint64_t command_key = 0;
   /// The product of a run that it starts.
   std::string product{};
+  /// It does not affect a task that has these options already.
+  bool only_sets_options = false;
 };
 
 /// Returns nothing for reads, submits, and requests that name no author.
@@ -32,5 +35,13 @@ std::optional<user_action> action_of(const proto::Request& x);
 std::optional<proto::NoteCommand>
 note_of_action(const user_action& x, const proto::Reply& reply,
                const std::function<std::string(uint32_t)>& product_name);
+
+/// Counts the tasks of *x* in an earlier note or event of the same command.
+void add_to_action(auto& earlier, const proto::NoteCommand& x) {
+  earlier.set_more(earlier.more() + 1 + x.more());
+  for (auto& product : x.products())
+    if (!std::ranges::contains(earlier.products(), product))
+      earlier.add_products(product);
+}
 
 } // namespace coppice

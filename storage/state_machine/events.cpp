@@ -4,6 +4,7 @@
 // The events of the cluster group.
 
 #include "runtime/event/event_data.hpp"
+#include "runtime/request/user_action.hpp"
 #include "storage/old_formats.hpp"
 #include "storage/rows/cluster_identity.hpp"
 #include "storage/rows/definition_tables.hpp"
@@ -72,10 +73,7 @@ uint64_t extend_action(table_view& view, const proto::NoteCommand& x) {
   });
   if (known.number() == 0)
     return 0;
-  known.set_more(known.more() + 1 + x.more());
-  for (auto& product : x.products())
-    if (!std::ranges::contains(known.products(), product))
-      known.add_products(product);
+  add_to_action(known, x);
   put_event(view, known);
   return known.number();
 }

@@ -190,6 +190,9 @@ def check_many_ids(x):
     assert done.returncode != 0 and [y.split()[0] for y in done.stdout.splitlines()] == ids[::3], done
     lines = x.ask("change", "--priority=3", *(y for y in ids for _ in range(2 if y.endswith("7") else 1))).splitlines()
     assert [y.split()[0] for y in lines if " is changed" in y] == ids, lines
+    # Each command is one event.
+    events = [y for y in x.ask("events").splitlines() if "priority" in y]
+    assert len(events) == 2 and "and 149 more" in events[0] and "and 449 more" in events[1], events
 
 
 def check_full_disk(x):
