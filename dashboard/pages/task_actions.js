@@ -12,6 +12,10 @@ import { spanOf, took } from '../words.js';
 /** @typedef {import('../dialog.js').Offer} Offer */
 /** @typedef {import('../dialog.js').Values} Values */
 
+/** A shell would split such a line into several words. @param {string} lines */
+const checkVariables = (lines) => (lines.split('\n').some((x) => /\s/.test(x.trim().split('=')[0]))
+  ? 'Write NAME=VALUE, without a space before the =.' : '');
+
 /** @type {(Field & {isForCommands?: boolean})[]} */
 const optionFields = [
   { name: 'ram', label: 'Memory', hint: 'such as 16G', isForCommands: true },
@@ -19,7 +23,8 @@ const optionFields = [
   { name: 'timeout', label: 'Time limit in all', hint: 'such as 1d 12h' },
   { name: 'attempt_timeout', label: 'Time limit of each attempt', hint: 'such as 90m', isForCommands: true },
   { name: 'priority', label: 'Priority', hint: '-9 to 9' },
-  { name: 'env', label: 'Set variables', hint: 'NAME=VALUE, one on each line', type: 'lines', isForCommands: true },
+  { name: 'env', label: 'Set variables', hint: 'NAME=VALUE, one on each line', type: 'lines', isForCommands: true,
+    check: checkVariables },
 ];
 
 /** @param {Json} task */

@@ -57,7 +57,8 @@ change_notes(const table_view& view, const proto::ChangeRequest& request,
   if (is_running && !later.empty() && !request.now())
     out.push_back("from the next attempt on: " + later
                   + (x.spec.has_exec()
-                       ? "; --now saves and restarts the running attempts"
+                       ? "; 'coppice change --now' saves and restarts the "
+                         "running attempts"
                        : ""));
   if (is_running && !request.now()
       && changes_option(request.change(), "output"))

@@ -141,6 +141,10 @@ await check('a task is corrected in the page', async () => {
   await says(page, /timeout: '2' is not a duration/);
   await page.getByLabel('in all').fill('1d 12h');
   await page.getByLabel('Memory').fill('0.5 GiB');
+  for (const line of ['MODE = a', 'A=1\nexport MODE=a']) {
+    await page.getByLabel('variables').fill(line);
+    assert.match(await page.getByLabel('variables').evaluate((x) => x.validationMessage), /NAME=VALUE/);
+  }
   await page.getByLabel('variables').fill('MODE=a=b');
   await confirm(page);
   await notice(page, /timeout unset -> 1d12h.*each attempt is still stopped after 1h/);
