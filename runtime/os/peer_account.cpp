@@ -5,6 +5,7 @@
 
 #include "runtime/os/unique_fd.hpp"
 
+#include <fmt/format.h>
 #include <linux/inet_diag.h>
 #include <linux/netlink.h>
 #include <linux/sock_diag.h>
@@ -17,7 +18,6 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
-#include <format>
 #include <fstream>
 #include <limits>
 #include <map>
@@ -105,9 +105,9 @@ result<inet_diag_msg> find_tcp_socket(sa_family_t family,
 /// Returns an address and port as /proc/net/tcp6 prints them.
 std::string table_address(sa_family_t family, std::span<const uint32_t, 4> x,
                           uint16_t port) {
-  return family == AF_INET ? std::format("{:024X}{:08X}:{:04X}", htonl(0xffff),
+  return family == AF_INET ? fmt::format("{:024X}{:08X}:{:04X}", htonl(0xffff),
                                          x[0], ntohs(port))
-                           : std::format("{:08X}{:08X}{:08X}{:08X}:{:04X}",
+                           : fmt::format("{:08X}{:08X}{:08X}{:08X}:{:04X}",
                                          x[0], x[1], x[2], x[3], ntohs(port));
 }
 
