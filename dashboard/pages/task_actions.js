@@ -12,7 +12,7 @@ import { spanOf, took } from '../words.js';
 /** @typedef {import('../dialog.js').Offer} Offer */
 /** @typedef {import('../dialog.js').Values} Values */
 
-/** A shell would split such a line into several words. @param {string} lines */
+/** Catches `A = 1` and `export A=1`, which would set a variable with another name. @param {string} lines */
 const checkVariables = (lines) => (lines.split('\n').some((x) => /\s/.test(x.trim().split('=')[0]))
   ? 'Write NAME=VALUE, without a space before the =.' : '');
 
