@@ -133,6 +133,53 @@ struct fixture : stored_data {
     CAF_CHECK(output_of("3.1.1", "s") == "first\nsecond\n");
     check_equal_tables();
   }
+
+  /// Checks that a new run of bio/pipe reuses the five pieces of the run 1.1.1.
+  void check_reuse() {
+    const temp_folder to;
+    auto done
+      = coppice({"flow", "start", "bio/pipe", "--follow", "--to", to.path()});
+    CAF_CHECK(done.err.ends_with("succeeded: 0 ran, 5 reused\n"));
+    CAF_CHECK(read_file(to.path() / "merge/all") == "007\n007\n8\n8\n");
+  }
+
+  /// The run 3.1.1 waits for approval, and the paused trigger ops/upload has an
+  /// event in its backlog.
+  void check_approval_and_backlog() {
+    CAF_CHECK(prints({"flow", "status", "3.1.1"}, "waits for approval"));
+    CAF_CHECK(succeeds({"approve", "3.1.1/publish"}));
+    CAF_CHECK(
+      prints({"trigger", "show", "ops/upload", "--json"}, R"("paused":true)"));
+    CAF_CHECK(succeeds({"trigger", "resume", "ops/upload"}));
+    CAF_CHECK(has_result("3.1.1", "published"));
+    CAF_CHECK(prints_soon({"logs", "ops/upload"}, "ann\n"));
+    CAF_CHECK_EQUAL(firings_of("ops/upload"), 1);
+  }
+
+  /// 2.1.1 has failed after it changed three bytes of a large restart file, and
+  /// its retry counts them. 2.1.2 has a log and an undeclared file, and 2.1.3
+  /// waits for a quarter of a GPU. The manager c and the backup do not have
+  /// 2.1.4, which waits for a label.
+  void check_format_29(source from) {
+    node.set("worker.gpus", "5");
+    open("29-managers", 1'799'554'800, from);
+    check_tasks(5);
+    CAF_CHECK(succeeds({"retry", "2.1.1"}));
+    check_reuse();
+    check_approval_and_backlog();
+    CAF_CHECK(succeeds({"watch", "2.1.1", "2.1.3"}));
+    CAF_CHECK(output_of("2.1.1", "sum") == "3\n");
+    CAF_CHECK(coppice({"logs", "2.1.2"}).out == "out\nerr\n");
+    CAF_CHECK(output_of("2.1.2", "undeclared") == "kept\n");
+    CAF_CHECK(output_of("2.1.3", "o") == "5\n");
+    CAF_CHECK(succeeds({"watch", "2.1.4"}) != is_restored);
+    CAF_CHECK(is_restored || output_of("2.1.4", "o") == "last\n");
+    auto applied
+      = coppice({"apply", sample / "pipe.toml", sample / "ops.toml"});
+    for (const std::string name : {"bio/pipe", "ops/release", "ops/upload"})
+      CAF_CHECK(applied.out.contains(name + " is unchanged"));
+    check_equal_tables();
+  }
 };
 
 } // namespace
@@ -145,6 +192,21 @@ CAF_TEST(three data folders of format 28 open whole) {
 
 CAF_TEST(a backup of three managers of format 28 opens whole) {
   check_format_28(source::backup);
+}
+
+CAF_TEST(by default data folders of format 28 get the oldest served format) {
+  load("28", 1'799'159'260, source::folder);
+  cluster.start();
+  check_served_format(oldest_served_format);
+  CAF_CHECK(succeeds({"watch", "1.1.5", "2.1.5", "3.1.2", "3.1.3"}));
+}
+
+CAF_TEST(three data folders of format 29 open whole) {
+  check_format_29(source::folder);
+}
+
+CAF_TEST(a backup of three managers of format 29 opens whole) {
+  check_format_29(source::backup);
 }
 
 // The manager c has 164 of the shard's more than 439 entries. The others have
