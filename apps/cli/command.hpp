@@ -71,9 +71,6 @@ public:
   /// Like `ask`, for an answer that has already arrived.
   cli_result<proto::Reply> take_reply(result<proto::Reply> answer);
 
-  /// Returns the format of the cluster's tables. Fails as `ask` does.
-  cli_result<uint32_t> find_format();
-
   /// Reports that nobody answered, and what can be done.
   /// @returns `exit_code::no_cluster`.
   exit_code complain_of_silence(const error& why);

@@ -62,13 +62,6 @@ cli_result<proto::Reply> context::take_reply(result<proto::Reply> answer) {
   return std::move(answer.value());
 }
 
-cli_result<uint32_t> context::find_format() {
-  proto::Request request;
-  request.mutable_managers();
-  auto reply = COPPICE_TRY(ask(std::move(request)));
-  return reply.managers().format();
-}
-
 void context::note_age(const proto::Reply& reply) {
   if (!reply.has_age_ms())
     return;

@@ -13,7 +13,6 @@
 #include "runtime/spec/spec_check.hpp"
 #include "runtime/spec/task_files.hpp"
 #include "runtime/trigger/definition_review.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -66,15 +65,8 @@ result<> check_split_files(const definition_file& x) {
 
 /// Uploads the rows of a long table.
 cli_result<> store_rows(context& ctx, proto::Table& rows, proto::FlowJob& x,
-                        std::string_view product, bool has_old_format) {
+                        std::string_view product) {
   auto& split = *x.mutable_task()->mutable_split();
-  // For 0.13. Its leader knows only the rows in `split`.
-  if (has_old_format) {
-    split.clear_stored_items();
-    split.clear_count();
-    x.set_split(as_split_text(rows));
-    return ok();
-  }
   split.mutable_items()->Swap(rows.mutable_rows());
   file_transfer transfer{ctx, "", product};
   if (auto done = store_items(transfer.access(), split); !done)
@@ -170,8 +162,7 @@ cli_result<> local_definitions::store(context& ctx, proto::Flow& x,
       return code;
     if (!rows || job.task().split().stored_items() != unstored_rows_id())
       continue;
-    auto is_old = COPPICE_TRY(has_old_format(ctx));
-    COPPICE_TRY(store_rows(ctx, rows->table(), job, product, is_old));
+    COPPICE_TRY(store_rows(ctx, rows->table(), job, product));
   }
   return ok();
 }
@@ -185,12 +176,6 @@ cli_result<> local_definitions::store(context& ctx, proto::Trigger& x,
   if (code != exit_code::success)
     return code;
   return ok();
-}
-
-cli_result<bool> local_definitions::has_old_format(context& ctx) {
-  if (!format_)
-    format_ = COPPICE_TRY(ctx.find_format());
-  return *format_ < safe_defaults_format;
 }
 
 result<bool>

@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <map>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -46,10 +45,6 @@ public:
   cli_result<> store(context& ctx, proto::Trigger& x,
                      const std::filesystem::path& base);
 
-  /// For 0.13. Returns whether the cluster still has its format. Asks only
-  /// once, so that all definitions get the same form.
-  cli_result<bool> has_old_format(context& ctx);
-
 private:
   /// @returns Whether all jobs with these rows can read them from the store.
   result<bool> read_job_table(proto::Flow& flow, proto::FlowJob& x,
@@ -59,7 +54,6 @@ private:
   local_sheet* sheet_of(const proto::Flow& flow, const proto::FlowJob& x) const;
 
   local_inputs inputs_;
-  std::optional<uint32_t> format_;
 
   /// By the names of flow and job.
   std::map<std::pair<std::string, std::string>, std::shared_ptr<local_sheet>>

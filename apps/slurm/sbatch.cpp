@@ -214,8 +214,7 @@ int follow_job(session& self, const parsed_options& options,
                proto::TaskSpec spec) {
   std::signal(SIGINT, SIG_DFL); // A shell ignores it in the background.
   run_follower follower{*self.cluster().value()};
-  if (!follower.prepare(spec))
-    return 1;
+  mirror_streams(spec);
   // Make SIGTERM and SIGHUP cancel the job, as Ctrl-C does.
   for (auto signal : {SIGTERM, SIGHUP})
     if (std::signal(signal, [](int) { raise(SIGINT); }) == SIG_IGN)

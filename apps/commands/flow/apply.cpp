@@ -54,7 +54,6 @@ struct apply_input {
   bool is_strict = false;
   bool is_diff = false;
   bool prunes = true;
-  bool is_prune_explicit = false;
   bool takes_over = false;
   bool prints_json = false;
   definition_origins origins;
@@ -237,7 +236,7 @@ uint64_t id_of_file(const std::string& file) {
 
 /// Adds the removal of the definitions that have left the files, or names them.
 cli_result<> add_leftovers(context& ctx, const apply_input& order,
-                           bool has_old_format, proto::ChangeFlowsRequest& out,
+                           proto::ChangeFlowsRequest& out,
                            apply_summary& summary) {
   auto& change = *out.mutable_change();
   proto::Request request;
@@ -245,9 +244,8 @@ cli_result<> add_leftovers(context& ctx, const apply_input& order,
   *request.mutable_flows() = order.origins.request();
   if (request.flows().ByteSizeLong() > 0)
     reply = COPPICE_TRY(ctx.ask(request));
-  // For 0.13. Its leader would remove a trigger that has a backlog.
-  auto prunes = order.prunes && (order.is_prune_explicit || !has_old_format);
-  auto [removed, notes] = order.origins.complete(reply.flows(), prunes, change);
+  auto [removed, notes]
+    = order.origins.complete(reply.flows(), order.prunes, change);
   if (!removed.empty())
     *out.mutable_pruned_files() = request.flows().files();
   for (auto& line : removed)
@@ -287,12 +285,10 @@ exit_code apply_all(context& ctx, apply_input order) {
   for (auto& x : *all.mutable_put_triggers())
     COPPICE_TRY(order.local.store(
       ctx, x, folder_of_file(order.other_files.at(x.name()))));
-  auto has_old_format = COPPICE_TRY(order.local.has_old_format(ctx));
   auto known = COPPICE_TRY(fetch_known_definitions(ctx, all));
   keep_known_inputs(ctx, known, all);
   // Compares the definitions in the form in which the leader stores them.
-  if (!has_old_format)
-    record_defaults(all);
+  record_defaults(all);
   if (!warn_of(ctx, find_other_sources(all, known), order.is_strict))
     return exit_code::refused;
   proto::Request request;
@@ -310,8 +306,8 @@ exit_code apply_all(context& ctx, apply_input order) {
   take_changes(*all.mutable_put_calendars(), known.calendars,
                *change.mutable_put_calendars(), order.takes_over, summary);
   auto is_unchanged = change.ByteSizeLong() == 0;
-  COPPICE_TRY(add_leftovers(ctx, order, has_old_format,
-                            *request.mutable_change_flows(), summary));
+  COPPICE_TRY(
+    add_leftovers(ctx, order, *request.mutable_change_flows(), summary));
   proto::Reply reply;
   if (change.ByteSizeLong() > 0 && !order.is_diff) {
     auto removes = !request.change_flows().pruned_files().empty();
@@ -400,8 +396,7 @@ result<action> prepare_apply(const arguments& args) {
   if (order.prints_json && args.has("check"))
     return usage_error("--json needs a cluster; --diff --json changes nothing");
   order.prunes = !args.has("no-prune");
-  order.is_prune_explicit = args.has("prune");
-  if (order.is_prune_explicit && !order.prunes)
+  if (args.has("prune") && !order.prunes)
     return usage_error("--prune does not work with --no-prune");
   auto& flows = order.flow_files;
   auto& others = order.other_files;
@@ -415,7 +410,7 @@ result<action> prepare_apply(const arguments& args) {
       if (!okay)
         return okay.error();
     auto id = id_of_file(file);
-    if (id == 0 && order.is_prune_explicit)
+    if (id == 0 && args.has("prune"))
       return usage_error(
         "--prune works only with files, not with standard input or a pipe");
     order.origins.add(file, id, change);

@@ -9,7 +9,6 @@
 #include "apps/commands/task/watch.hpp"
 #include "runtime/request/task_path.hpp"
 #include "runtime/task/clocks.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <optional>
 #include <string_view>
@@ -57,21 +56,16 @@ exit_code exit_code_of(const proto::Task& x) {
   return x.has_pieces() ? exit_code::work_failed : follow_failed;
 }
 
+void mirror_streams(proto::TaskSpec& spec) {
+  if (!has_merged_streams())
+    spec.mutable_exec()->set_separate_streams(true);
+}
+
 run_follower::run_follower(context& ctx)
   : ctx_(ctx),
     ctrl_c_(
       "\ncoppice: cancelling the task; press Ctrl-C again to stop waiting\n") {
   // nop
-}
-
-bool run_follower::prepare(proto::TaskSpec& spec) {
-  if (has_merged_streams())
-    return true;
-  auto format = ctx_.find_format();
-  // For 0.13.
-  spec.mutable_exec()->set_separate_streams(
-    format && format.value() >= safe_defaults_format);
-  return format.has_value();
 }
 
 exit_code run_follower::follow(const std::string& id, bool quiet) {

@@ -21,15 +21,14 @@ inline constexpr auto follow_failed = static_cast<exit_code>(125);
 /// Returns the exit code that a shell would give for an ended task.
 exit_code exit_code_of(const proto::Task& x);
 
+/// Makes *spec* keep its streams apart, if those of this process are apart.
+void mirror_streams(proto::TaskSpec& spec);
+
 /// Follows one task. While this object exists, the first Ctrl-C cancels the
 /// task, and the second ends the process. Only one object may exist at a time.
 class run_follower {
 public:
   explicit run_follower(context& ctx);
-
-  /// Makes *spec* keep its streams apart, if those of this process are apart.
-  /// @returns False if the cluster does not answer; the reason is printed.
-  bool prepare(proto::TaskSpec& spec);
 
   /// Prints the output of all attempts until the task has ended, then why it
   /// failed if it did.

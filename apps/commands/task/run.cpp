@@ -125,8 +125,7 @@ followed_task follow_to_end(context& ctx, run_command_options what) {
   // Catch Ctrl-C before submitting, so that an interrupt always cancels the
   // task.
   run_follower follower{ctx};
-  if (!follower.prepare(what.spec))
-    return {};
+  mirror_streams(what.spec);
   auto submitted = submit_run(ctx, what);
   if (!submitted)
     return {};

@@ -13,7 +13,6 @@ import sys
 import time
 from pathlib import Path
 
-from ._errors import Refused
 from ._gateways import Gateways, target
 
 #: Its value is "TASK FETCHED_MS SIZE WRITTEN_NS".
@@ -39,10 +38,7 @@ class LocalEdits:
 
     def __init__(self, gateways: Gateways, task: str) -> None:
         asked_at = time.time()
-        try:
-            info = gateways.ask(target("tasks", task, age=True), needs="id")
-        except Refused:  # For 0.13.
-            info = gateways.ask(target("tasks", task), needs="id")
+        info = gateways.ask(target("tasks", task, age=True), needs="id")
         self.task = info["id"]
         #: When the task was submitted, and the present, by the managers' clock.
         self.submitted_ms = int(info.get("submittedMs", 0))

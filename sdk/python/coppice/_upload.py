@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: BSD-3-Clause
 """Stores the inputs of a command, and sends only the chunks that the cluster lacks."""
 
-import base64
 import contextlib
 import hashlib
 import itertools
@@ -56,12 +55,7 @@ def batches(places: list[Place]) -> Iterator[list[Place]]:
 
 def send_batch(gateways: Gateways, product: str, chunks: list[bytes]) -> None:
     path, body = target("inputs", "chunks", product=product), b"".join(len(x).to_bytes(4, "big") + x for x in chunks)
-    try:
-        gateways.ask(path, body, body_type="application/octet-stream")
-    except Refused as why:  # For 0.13.
-        if why.code != "unsupported_media_type":
-            raise
-        gateways.ask(path, b'{"chunks":["' + b'","'.join(map(base64.b64encode, chunks)) + b'"]}')
+    gateways.ask(path, body, body_type="application/octet-stream")
 
 
 def send_batches(gateways: Gateways, product: str, places: list[Place]) -> None:
