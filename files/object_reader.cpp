@@ -64,7 +64,7 @@ public:
   object_fetch(const file_access& how, object_map& xs) : how_(how), xs_(xs) {
     blank_.set_is_direct(!how.keys.empty());
     blank_.set_folder(how.shared_folder);
-    blank_.set_knows_patches(true); // For 0.13.
+    blank_.set_knows_patches(true); // For 0.14.
   }
 
   result<> run() {

@@ -228,13 +228,6 @@ bool resume_files::is_worth_saving(const scanned_files& xs,
 }
 
 result<> resume_files::prepare(const file_access& how) {
-  // Ranks are merged by the ids of their chunks, which patches would set apart.
-  if (!may_patch_ && !at_.rank
-      && std::ranges::any_of(saved_.files,
-                             [](auto& x) { return x.changes != nullptr; })) {
-    auto store = COPPICE_TRY(object_writer::open(how));
-    may_patch_ = store.limits().takes_patches();
-  }
   if (inputs_)
     return ok();
   auto all = read_merged_manifest(how, copied_trees(files_));
@@ -263,8 +256,9 @@ resume_files::changes_of(const scanned_file& x) const {
   if (size < min_compared_file_bytes)
     return nullptr;
   auto* old = saved_.find(x.entry.path());
+  // Ranks are merged by the ids of their chunks, which patches would set apart.
   return old && old->changes ? std::make_shared<file_changes>(
-           size, old->entry, *old->changes, may_patch_)
+           size, old->entry, *old->changes, !at_.rank)
                              : std::make_shared<file_changes>(size);
 }
 

@@ -64,7 +64,7 @@ private:
     return {at_, files_, placed_, saved_, std::move(named)};
   }
 
-  /// Sets `inputs_` and `may_patch_`, unless that is done.
+  /// Sets `inputs_`, unless that is done.
   result<> prepare(const file_access& how);
 
   /// Returns what compares *x* with its stored version; null if it is small.
@@ -108,8 +108,6 @@ private:
 
   /// Digest of the restart files in the checkpoint; 0 if that is not known.
   uint64_t saved_digest_ = 0;
-
-  bool may_patch_ = false;
 
   /// The next snapshot of a rank must copy all files.
   bool has_lost_snapshot_ = false;

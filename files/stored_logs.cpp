@@ -227,8 +227,6 @@ result<> store_log(file_access how, const attempt_key& key,
   if (!reply) // The task may have left the history.
     return reply.error().code == ec::not_found ? result<>{ok()} : reply.error();
   auto& terms = reply.value().outputs();
-  if (terms.product().empty()) // For 0.13.
-    return error{ec::conflict, "the cluster has not been upgraded yet"};
   const unique_fd fd{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!fd)
     return error{ec::invalid_argument, "the output cannot be opened"};

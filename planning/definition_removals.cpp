@@ -12,7 +12,6 @@
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -157,8 +156,6 @@ result<> check_pruning(const table_view& view, proto::Request& asked) {
 
 result<> check_backlogs_kept(const table_view& view,
                              const proto::DefinitionCommand& x) {
-  if (get_format(view) < safe_defaults_format)
-    return ok();
   auto names = changed_triggers(x);
   for (const auto& name : x.discard())
     names.erase(name);

@@ -182,7 +182,7 @@ result<proto::Reply> reply_for_files(const proto::Outcome& x,
   stored.set_grace_ms(is_checkpoint ? checkpoint_grace_ms(policy.grace.count())
                                     : policy.grace.count());
   stored.set_takes_parts(policy.has_chunk_files);
-  stored.set_takes_patches(policy.takes_patches);
+  stored.set_takes_patches(true); // For 0.14.
   if (!stored.bucket().folder().empty())
     stored.set_allocated_folder(stored.release_bucket());
   return out;

@@ -32,9 +32,6 @@ struct file_policy {
 
   /// Limits no upload, but how long results are kept; see `space_to_free`.
   uint64_t bucket_budget_bytes = uint64_t{1} << 40;
-
-  /// For 0.13. False while the cluster can go back to it.
-  bool takes_patches = true;
 };
 
 /// The options `files.max_size` and `files.max_total`; absent: "auto".

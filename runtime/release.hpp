@@ -12,7 +12,7 @@ namespace coppice {
 
 /// The oldest release whose nodes may join a cluster. It is the first that
 /// knows `oldest_served_format`.
-inline constexpr std::string_view oldest_supported_release = "0.13";
+inline constexpr std::string_view oldest_supported_release = "0.14";
 
 /// Returns whether *version*, such as "0.14.2", is that release or a later one.
 /// An empty or malformed version is not.

@@ -110,4 +110,8 @@ inline constexpr uint32_t kept_changes_format = 27;
 /// Adds which attempts began before a change.
 inline constexpr uint32_t lasting_changes_format = 28;
 
+/// Adds commands that run once by default, due times that outlast an edit, and
+/// the backlogs of paused triggers.
+inline constexpr uint32_t safe_defaults_format = 29;
+
 } // namespace coppice

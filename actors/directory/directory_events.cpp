@@ -16,7 +16,6 @@
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <memory>
@@ -144,10 +143,6 @@ void directory_state::send_action(action_batch x) {
 
 void directory_state::record(const lead_info& to, const proto::NoteCommand& x,
                              const reply_handler& f) {
-  uint32_t format = 0;
-  read_cluster([&](const table_view& view) { format = get_format(view); });
-  if (proto::Reply nothing; format < safe_defaults_format)
-    return f(nothing);
   proto::Command command;
   *command.mutable_note() = x;
   change_cluster(to, std::move(command), f,

@@ -79,12 +79,10 @@ void directory_state::retry_latest(const proto::Request& x,
     proto::Request match;
     *match.mutable_match_inputs() = request.retry_latest();
     route_ids(match, [this, request, f](proto::Reply& reply) mutable {
-      if (!reply.has_error())
-        *request.mutable_retry_latest()->mutable_definitions()
-          = definitions_in(reply);
-      // For 0.13. Its managers do not know the request.
-      else if (code_of(reply.error()) != ec::protocol_violation)
+      if (reply.has_error())
         return f(reply);
+      *request.mutable_retry_latest()->mutable_definitions()
+        = definitions_in(reply);
       route_ids(request, f);
     });
   };

@@ -5,14 +5,12 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "planning/format_needs.hpp"
 #include "runtime/access/sign_ins.hpp"
 #include "runtime/access/token_rules.hpp"
 #include "runtime/group_name.hpp"
 #include "runtime/share/owner.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 #include "tls/keys.hpp"
 #include "tls/trust_policy.hpp"
 
@@ -73,8 +71,6 @@ void directory_state::change_browser(const lead_info& to,
                                  hash_token(token), wall_clock_ms(),
                                  options.validity);
   });
-  if (auto okay = expect_format(*to.store, safe_defaults_format); !okay)
-    change = error{ec::conflict, okay.error().message};
   if (!change) {
     auto reply = refusal(change.error());
     return f(reply);
@@ -101,8 +97,7 @@ void directory_state::change_token(const lead_info& to, const proto::Request& x,
   if (x.has_sign_in() && (!x.sign_in().has_holder() || !options.keys))
     return refuse({ec::conflict, "a sign-in needs TLS and a credential"});
   if (x.has_sign_in()) {
-    auto is_link = x.sign_in().is_for_browser()
-                   && expect_format(*to.store, safe_defaults_format);
+    auto is_link = x.sign_in().is_for_browser();
     *change.mutable_created() = make_sign_in(
       x.sign_in(), wall_clock_ms(), is_link ? link_life : options.validity);
     change.mutable_created()->set_is_link(is_link);

@@ -5,7 +5,6 @@
 
 #include "actors/directory/directory.hpp"
 #include "actors/replies.hpp"
-#include "planning/format_needs.hpp"
 #include "runtime/access/identity.hpp"
 #include "runtime/access/revocations.hpp"
 #include "runtime/access/sign_ins.hpp"
@@ -15,7 +14,6 @@
 #include "storage/query/people_query.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 #include "tls/renewal.hpp"
 #include "tls/trust_policy.hpp"
 
@@ -48,16 +46,12 @@ void add_aftermath(const table_view& view, const std::string& name,
   // A person who has only a token is no misspelled name.
   if (get_token(view, name) && !get_credential(view, name))
     out.clear();
-  auto is_complete = get_format(view) >= safe_defaults_format
-                     || get_person(view, name).is_member();
-  add(describe_surviving_tokens(get_tokens(view), name, !is_complete));
+  add(describe_surviving_tokens(get_tokens(view), name));
   std::vector<std::string> triggers;
   for (auto& row : get_triggers_of(view, name))
     triggers.push_back(trigger_in(row).name());
   if (!triggers.empty())
-    add((is_complete
-           ? "these triggers are paused until somebody takes them over: "
-           : "these triggers still run: ")
+    add("these triggers are paused until somebody takes them over: "
         + some_names(triggers));
 }
 
@@ -245,8 +239,7 @@ void directory_state::check_in(const lead_info& to,
                                const proto::CheckInRequest& x,
                                const reply_handler& f) {
   auto answer = [&f](proto::Reply reply) { f(reply); };
-  if (x.remembered().ByteSizeLong() > 0
-      && expect_format(*to.store, safe_defaults_format))
+  if (x.remembered().ByteSizeLong() > 0)
     return revoke_again(to, x.remembered(), f);
   proto::TrustRow trust;
   proto::CheckInReply known_managers;

@@ -11,7 +11,6 @@
 #include "files/s3/calls.hpp"
 #include "files/stored_logs.hpp"
 #include "planning/changes/change_plan.hpp"
-#include "planning/format_needs.hpp"
 #include "runtime/files/file_object.hpp"
 #include "runtime/flow/nested_flows.hpp"
 #include "runtime/os/own_thread.hpp"
@@ -20,7 +19,6 @@
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -198,13 +196,9 @@ void file_desk_state::on_relayed(relay_done& x) {
 }
 
 caf::result<proto::Reply> file_desk_state::change(proto::Request& x) {
-  auto has_format = expect_format(*store, safe_defaults_format);
-  if (x.attach_files().log_size() > 0 && !has_format)
-    return refusal(has_format.error());
   if (*options.awaits_mark && !is_policy_query(x.store_files()))
     return refusal(ec::not_leader, "the store of files is being opened");
   auto policy = options.current_policy();
-  policy.takes_patches = has_format.has_value();
   if (x.store_files().has_part())
     return write_part(*x.mutable_store_files(), policy);
   note_wanted_space(x.store_files());

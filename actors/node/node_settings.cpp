@@ -326,7 +326,6 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
     for (auto& label : tool_labels())
       card.add_labels(label);
     card.set_slots(x.worker.slots);
-    card.set_adopts(true); // For 0.13.
     card.set_fleet(x.fleet());
   }
   if (security.keys)
@@ -336,7 +335,6 @@ proto::NodeCard card_of(const node_config& x, host_port listening,
     auto name = !x.tls.hosts.empty()     ? x.tls.hosts.front()
                 : is_loopback(listening) ? host
                                          : listening.host;
-    card.set_takes_task_tokens(true); // For 0.13.
     card.set_api_url(url_of(x.http.listen, name, is_secure));
     // A browser on this machine then needs no CA.
     if (auto& at = x.http.dashboard)

@@ -63,7 +63,6 @@ void service_host_state::poll() {
   x.set_node(options.node);
   x.set_incarnation(options.incarnation);
   x.set_own_machine_only(own_machine_only);
-  x.set_knows_deploys(true); // For 0.13.
   *x.mutable_room() = to_room(options.pool->capacity());
   x.set_is_stopping(stopping);
   for (auto& [key, y] : all)

@@ -20,7 +20,6 @@
 #include "storage/rows/service_tables.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -400,8 +399,6 @@ void service_placer_state::on_review() {
     return;
   if (!changes.empty() && !must_wait(changes.front().what))
     return begin_change();
-  planner->knows_data
-    = planner->knows_data || expect_format(*store, safe_defaults_format);
   if (auto step = planner->next(rows, dropped, dropping, now()))
     carry_out(*step);
 }

@@ -15,7 +15,6 @@
 #include "storage/query/task_query.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <tuple>
@@ -325,8 +324,7 @@ void job_scheduler_state::add_assignment(const table_view& view,
       && spec->retry().retry_on() != proto::RETRY_NEVER
       && queue.has_own_waiting() && !queue.shares().is_capped(pick.id.product));
   }
-  assignment->set_takes_undeclared(spec->has_exec()
-                                   && get_format(view) >= safe_defaults_format);
+  assignment->set_takes_undeclared(spec->has_exec());
   assignment->set_fills_gap(pick.fills_gap);
   auto id = id_of_rank(pick.id, lease, rank);
   auto& worker = rank == 0 ? pick.worker : pick.others[rank - 1];
@@ -339,8 +337,7 @@ void job_scheduler_state::add_assignment(const table_view& view,
     info.set_number(rank);
     info.set_nodes(nodes);
     info.set_shares_files(nodes > 1 && spec->exec().folder().empty()
-                          && !spec->exec().ends_with_first_rank()
-                          && get_format(view) >= safe_defaults_format);
+                          && !spec->exec().ends_with_first_rank());
     to.leases.back().gang = pick.id;
   }
   // Only rank 0 is expected to report progress.
@@ -406,7 +403,6 @@ void job_scheduler_state::deliver(deliveries& xs) {
     }
     self->send(tracker, granted_leases{std::move(x.leases)});
     for (auto& [message, size] : cut_delivery(x, options.max_assignments)) {
-      message.set_can_adopt(true); // For 0.13.
       message.set_number(w->second.credit.send(std::move(size)));
       self->send(w->second.handle, std::move(message));
     }

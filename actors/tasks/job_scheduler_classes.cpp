@@ -55,8 +55,6 @@ void job_scheduler_state::add_class(uint32_t number, const class_needs& needs) {
     return;
   classes.insert_or_assign(needs, number);
   auto rules = unpack_class_labels(needs.labels);
-  if (needs.nodes > 1) // For 0.13.
-    rules.emplace_back(merges_ranks_label);
   queue.define_class(number, needs.kind, rules, needs.size, needs.pools,
                      needs.nodes, needs.owner_key);
   if (queue.is_preemptible(number))

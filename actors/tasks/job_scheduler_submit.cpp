@@ -24,7 +24,6 @@
 #include "runtime/spec/task_files.hpp"
 #include "runtime/spec/task_resources.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>
@@ -99,14 +98,12 @@ caf::result<proto::Reply> job_scheduler_state::submit(proto::Request& asked) {
   std::vector<result<accepted>> items;
   items.reserve(static_cast<size_t>(request.specs_size()));
   checked_spec_ptr previous;
-  auto has_defaults = expect_format(*store, safe_defaults_format).has_value();
   auto owner = owner_named_by(asked.by());
-  for (auto key = has_defaults ? owner_key(owner) : 0;
-       auto& spec : *request.mutable_specs()) {
+  for (auto key = owner_key(owner); auto& spec : *request.mutable_specs()) {
     auto& x = items.emplace_back(
       accept(std::move(spec), products, key, previous, false));
     // The jobs of runs get the default from their definitions instead.
-    if (x && has_defaults)
+    if (x)
       record_retry_default(x.value().checked->spec, x.value().bytes);
   }
   auto batch = std::make_shared<submission>();
@@ -161,8 +158,7 @@ caf::result<proto::Reply> job_scheduler_state::on_turns(job_turns& xs) {
   std::map<task_id, uint32_t> owners;
   auto read = store->read([&](const table_view& view, uint64_t) {
     for (auto& x : xs.items)
-      if (auto [owner, is_new] = owners.try_emplace(x.run);
-          is_new && get_format(view) >= safe_defaults_format)
+      if (auto [owner, is_new] = owners.try_emplace(x.run); is_new)
         owner->second = owner_key(get_owner(view, x.run));
     for (auto& x : xs.items)
       if (auto& route = known[x.run.product]; route.number() == 0) {
@@ -228,8 +224,7 @@ void job_scheduler_state::submit(const std::shared_ptr<submission>& batch,
   for (auto& x : parts) {
     auto n = static_cast<size_t>(x.command.submit().items_size());
     auto has_dependencies = [](auto& y) { return y.dependencies_size() > 0; };
-    if (std::ranges::any_of(x.command.submit().items(), has_dependencies)
-        && expect_format(*store, safe_defaults_format))
+    if (std::ranges::any_of(x.command.submit().items(), has_dependencies))
       x.command.mutable_submit()->set_keeps_dependencies(true);
     if (!batch->owner.empty())
       x.command.set_by(batch->owner);
@@ -393,12 +388,11 @@ void job_scheduler_state::item_submitted(accepted& item,
     *assignment->mutable_ref()->mutable_task() = said.id();
     assignment->mutable_ref()->set_attempt(1);
     assignment->set_spec(std::move(item.bytes));
+    assignment->set_takes_undeclared(item.checked->spec.has_exec());
     // If that fails, the worker counts the files by their product.
     if (item.checked->spec.has_exec())
       std::ignore = store->read([&](const table_view& view, uint64_t) {
         assignment->set_owner(get_owner(view, from_ref(said.id())));
-        assignment->set_takes_undeclared(get_format(view)
-                                         >= safe_defaults_format);
       });
   } else if (said.task_class() != 0) {
     add_class(said.task_class(), item.checked->needs);

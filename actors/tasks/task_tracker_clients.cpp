@@ -6,7 +6,6 @@
 #include "actors/replies.hpp"
 #include "actors/tasks/task_reads.hpp"
 #include "actors/tasks/task_tracker.hpp"
-#include "planning/format_needs.hpp"
 #include "planning/runs/retry_preview.hpp"
 #include "planning/runs/retry_warnings.hpp"
 #include "planning/runs/run_retries.hpp"
@@ -62,14 +61,14 @@ void answer_items(const std::vector<task_id>& ids, const auto& said, auto& out,
 /// Maximum number of jobs named when a job waits for others.
 constexpr size_t max_named = 10;
 
-result<> check_decision(const tables& from, const proto::HoldRequest& x) {
+result<> check_decision(const proto::HoldRequest& x) {
   if (x.decision() != proto::TaskAction::APPROVED
       && x.decision() != proto::TaskAction::REJECTED)
     return error{ec::invalid_argument,
                  "this version does not know the decision"};
   if (x.reason().size() > max_decision_reason_bytes)
     return error{ec::invalid_argument, "the reason is longer than 1 KiB"};
-  return expect_format(from, safe_defaults_format);
+  return ok();
 }
 
 /// Explains what a job of a run waits for, or a run that has not started.
@@ -335,8 +334,7 @@ task_tracker_state::cancel(const proto::CancelRequest& x,
   proto::Command command;
   command.set_by(by);
   command.mutable_cancel()->set_now(x.now());
-  command.mutable_cancel()->set_only_waiting(
-    x.only_waiting() && expect_format(*store, safe_defaults_format));
+  command.mutable_cancel()->set_only_waiting(x.only_waiting());
   add_refs(*command.mutable_cancel()->mutable_ids(), ids.value());
   if (auto named = name_late_pieces(ids.value(), command); !named)
     return refusal(named.error());
@@ -374,7 +372,7 @@ caf::result<proto::Reply> task_tracker_state::hold(const proto::HoldRequest& x,
   command.set_by(by);
   command.mutable_hold()->set_resume(x.resume());
   if (x.decision() != proto::TaskAction::UNKNOWN) {
-    if (auto okay = check_decision(*store, x); !okay)
+    if (auto okay = check_decision(x); !okay)
       return refusal(okay.error());
     command.mutable_hold()->set_decision(x.decision());
     command.mutable_hold()->set_reason(x.reason());

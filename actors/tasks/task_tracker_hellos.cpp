@@ -120,8 +120,6 @@ task_tracker_state::welcome(open_hello& x,
   proto::Welcome out;
   out.set_lease_ms(options.lease.count());
   out.set_shards(cluster.shards);
-  out.set_delegates_limits(true); // For 0.13.
-  out.set_allows_quiet(true);     // For 0.13.
   auto ended = store->read([&](const table_view& view, uint64_t) {
     for (auto& y : x.steps.accept_offers(view, outcome.offers(), out)) {
       book.grant(y.key, who, y.limits, total_left(y.limits, y.first_leased_ms),

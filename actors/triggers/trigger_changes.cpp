@@ -17,7 +17,6 @@
 #include "runtime/share/owner.hpp"
 #include "runtime/spec/retry_default.hpp"
 #include "storage/rows/backlog_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <chrono>
 #include <cstddef>
@@ -109,8 +108,7 @@ void trigger_scheduler_state::propose_change() {
   auto asked = changes.front().asked;
   auto& x = *asked.mutable_change_flows()->mutable_change();
   auto time_ms = options.clock();
-  if (expect_format(*store, safe_defaults_format))
-    record_defaults(x);
+  record_defaults(x);
   if (auto okay = expect_format(*store, format_needed_by(x).format); !okay)
     return end_change(refusal(okay.error()));
   result<proto::ChangeFlowsReply> done = proto::ChangeFlowsReply{};

@@ -42,7 +42,7 @@ conversation<result<std::string>> object_queue::pop() {
 proto::Request object_queue::next_request() const {
   proto::Request out;
   auto& wanted = *out.mutable_read_files();
-  wanted.set_knows_patches(true); // For 0.13.
+  wanted.set_knows_patches(true); // For 0.14.
   for (auto& id : unread_ | std::views::take(window_))
     wanted.add_ranges()->set_id(id);
   wanted.mutable_ranges(0)->set_offset(static_cast<uint32_t>(partial_.size()));

@@ -24,7 +24,6 @@
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/time_util.h>
 
@@ -217,9 +216,8 @@ private:
     if (!x.has_spec)
       return;
     describe_spec(after, *item.mutable_task());
-    if (get_format(view_) >= safe_defaults_format)
-      item.mutable_task()->set_owner_key(
-        owner_key(get_owner(view_, outermost_of(view_, x.id))));
+    item.mutable_task()->set_owner_key(
+      owner_key(get_owner(view_, outermost_of(view_, x.id))));
     item.mutable_task()->set_spec(after.SerializeAsString());
     auto keys = changed_options(change, x.spec, after);
     // With new excludes, the next attempt can use a folder that did not fit

@@ -10,7 +10,6 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "runtime/text/spelling.hpp"
 #include "runtime/trigger/run_renewal.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -201,8 +200,7 @@ private:
     auto can_keep = job.has_finished || has_same_pieces;
     auto is_named = is_named_to_keep(job.path);
     // A nested run that has finished may get another turn for its jobs.
-    if (can_keep && is_named
-        && (!job.has_finished || (out_.rechecks() && job.row.job().flow())))
+    if (can_keep && is_named && (!job.has_finished || job.row.job().flow()))
       out_.add_kept_jobs(job.id.sequence);
     if (can_keep
         && (is_named || (request_.keep_progress() && !job.has_finished)))
@@ -218,8 +216,7 @@ private:
   }
 
   result<> recheck(const reviewed& job) {
-    if (out_.rechecks())
-      assign_ref(*out_.add_recheck(), job.id);
+    assign_ref(*out_.add_recheck(), job.id);
     return ok();
   }
 
@@ -297,12 +294,8 @@ result<> review_changed_jobs(const table_view& view,
                                   name.substr(0, name.find('/')),
                                   &proto::FlowJob::name))
       return error{ec::not_found, "it has no job " + in_quotes(name)};
-  out.set_rechecks(get_format(view) >= safe_defaults_format);
-  COPPICE_TRY(retry_review{view, x, max_payload, out}.run(specs));
-  if (out.kept_jobs().empty() || out.rechecks())
-    return ok();
-  return error{ec::conflict, "until its upgrade is complete, the cluster keeps "
-                             "pieces only with --keep-progress"};
+  out.set_rechecks(true);
+  return retry_review{view, x, max_payload, out}.run(specs);
 }
 
 } // namespace coppice

@@ -19,7 +19,6 @@
 #include "storage/query/cause_query.hpp"
 #include "storage/rows/change_rows.hpp"
 #include "storage/rows/spec_reader.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>
@@ -110,7 +109,7 @@ void run_proposals::add_spec(const job_decision& x,
     turn.set_anew(x.anew);
     turn.set_always(job.run_if() == proto::ALWAYS);
     turn.set_approve(job.approve());
-    if (job.approve() && get_format(view) >= safe_defaults_format) {
+    if (job.approve()) {
       *turn.mutable_approval()->mutable_approvers() = job.approvers();
       turn.mutable_approval()->set_due_ms(
         to_milliseconds(job.approve_within()).count());

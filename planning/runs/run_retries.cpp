@@ -15,7 +15,6 @@
 #include "storage/query/run_jobs.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <map>
@@ -174,7 +173,7 @@ result<proto::RetryCommand> plan_retry(const table_view& view,
                  "to retry a job without its checkpoint, name it as RUN/JOB"};
   proto::RetryCommand out;
   out.set_fresh(x.fresh());
-  out.set_takes_back_idle(get_format(view) >= safe_defaults_format);
+  out.set_takes_back_idle(true);
   for (auto& text : x.ids()) {
     auto id = COPPICE_TRY(parse_task_id(text));
     set_retried_id(id, *out.add_ids());

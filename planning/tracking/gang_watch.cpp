@@ -6,7 +6,6 @@
 #include "runtime/refusal.hpp"
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/rows/gang_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -68,8 +67,7 @@ struct gang_watch::gang_reconciler {
     launch.mutable_addresses()->set_port(x.reports[key.task].port());
     for (auto& id : ranks) {
       launch.mutable_addresses()->add_hosts(x.reports[id].host());
-      if (get_format(view) >= safe_defaults_format)
-        launch.mutable_addresses()->add_host_names(x.reports[id].host_name());
+      launch.mutable_addresses()->add_host_names(x.reports[id].host_name());
     }
   }
 

@@ -6,7 +6,6 @@
 #include "runtime/task/attempt_ref.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -90,10 +89,8 @@ bool history_sweep::take_store_query(time_point now) {
 
 void history_sweep::on_store(const table_view& view, const store_usage_info& x,
                              moment at) {
-  // A quota must begin with the oldest task. Without the row of freed files, a
-  // second quota would free the same space again.
-  if (is_proposing_ || tasks_.has_begun()
-      || get_format(view) < safe_defaults_format)
+  // A quota must begin with the oldest task.
+  if (is_proposing_ || tasks_.has_begun())
     return;
   auto quotas = space_to_free(view, x, kept_, products_, at.state_ms);
   if (!quotas.empty())
@@ -108,8 +105,6 @@ void history_sweep::add_results(const table_view& view, history_step& found,
     kept_ = std::move(found.kept);
     store_due_at_ = at.now;
   }
-  if (get_format(view) < safe_defaults_format)
-    return;
   for (auto& id : found.expired_keys)
     assign_ref(*out.add_expired_keys(), id);
   if (!found.freed.empty())

@@ -13,7 +13,6 @@
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -119,7 +118,6 @@ std::vector<registration::accepted_offer>
 registration::accept_offers(const table_view& view,
                             const proto::LeaseOutcome& outcome,
                             proto::Welcome& out) {
-  out.set_takes_offers(true); // For 0.13.
   spec_reader specs;
   std::vector<accepted_offer> accepted;
   for (auto i = 0; i < outcome.items_size(); ++i) {
@@ -132,7 +130,7 @@ registration::accept_offers(const table_view& view,
                    : nullptr;
     if (!spec)
       continue;
-    assignment.set_takes_undeclared(get_format(view) >= safe_defaults_format);
+    assignment.set_takes_undeclared(true);
     *out.add_accepted() = std::move(assignment);
     auto kind = get_kind(view, spec->kind()).value_or(proto::KindInfo{});
     accepted.push_back(

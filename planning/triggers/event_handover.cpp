@@ -9,14 +9,11 @@
 #include "storage/rows/backlog_rows.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 namespace coppice {
 
 event_handover::event_handover(const table_view& view,
                                const proto::DefinitionCommand& x) {
-  if (get_format(view) < safe_defaults_format)
-    return;
   auto add = [](const proto::Schedule& rules, std::set<std::string>& to) {
     to.insert(rules.on().begin(), rules.on().end());
   };

@@ -14,7 +14,6 @@
 #include "storage/rows/node_list_rows.hpp"
 #include "storage/rows/task_tables.hpp"
 #include "storage/rows/trust_rows.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <cstdlib>
@@ -70,8 +69,7 @@ bool takes_event(const table_view& view, const proto::DefinitionRow& row,
   if (!may_start(x, product_of_flow(name), owner))
     return false;
   return !row.paused()
-         || (check_own_event(x.name()) && !is_locked_out(view, row.owner())
-             && get_format(view) >= safe_defaults_format);
+         || (check_own_event(x.name()) && !is_locked_out(view, row.owner()));
 }
 
 /// Removes the events that the trigger's history shows as handled: nodes have

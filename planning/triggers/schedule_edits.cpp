@@ -7,7 +7,6 @@
 #include "runtime/trigger/firing_place.hpp"
 #include "storage/rows/definition_tables.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -163,8 +162,6 @@ void add_schedule_edits(const table_view& view, const trigger_planner& planner,
                         const proto::FollowReply& origin) {
   x.clear_schedule_edits();
   x.clear_edited_ms();
-  if (get_format(view) < safe_defaults_format)
-    return;
   schedule_editor editor{view, planner, edit_time_ms(view, now_ms), x};
   editor.follow(origin);
   for (auto& name : x.resume())

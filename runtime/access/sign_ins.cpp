@@ -91,10 +91,10 @@ void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
 
 std::string
 describe_surviving_tokens(const std::vector<proto::TokenRow>& tokens,
-                          const std::string& name, bool keeps_own) {
+                          const std::string& name) {
   std::string names;
   for (auto& x : tokens)
-    if (x.holder().empty() && (x.name() == name ? keeps_own : x.by() == name))
+    if (x.holder().empty() && x.name() != name && x.by() == name)
       names += (names.empty() ? "" : ", ") + x.name();
   return names.empty()
            ? ""

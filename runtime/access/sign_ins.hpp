@@ -51,9 +51,8 @@ void reconcile_sign_ins(std::vector<proto::TokenRow>& tokens,
 
 /// Names the tokens that outlast the revocation of *name*, although that user
 /// has created them. Empty if there are none.
-/// @param keeps_own Whether the token of that name stays, too. For 0.13.
 std::string
 describe_surviving_tokens(const std::vector<proto::TokenRow>& tokens,
-                          const std::string& name, bool keeps_own);
+                          const std::string& name);
 
 } // namespace coppice

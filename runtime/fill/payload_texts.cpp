@@ -3,11 +3,6 @@
 
 #include "runtime/fill/payload_texts.hpp"
 
-#include "runtime/fill/placeholders.hpp"
-#include "runtime/fill/script_finder.hpp"
-
-#include <algorithm>
-
 namespace coppice {
 
 void for_each_text(proto::TaskSpec& x,
@@ -43,25 +38,6 @@ void for_each_text(proto::TaskSpec& x,
     default:
       return;
   }
-}
-
-bool has_raw_or_default(proto::TaskSpec x) {
-  auto out = false;
-  for_each_text(x, [&](const char* field, std::string& text) {
-    out = out || has_raw_or_default(with_plain_names(field, text));
-  });
-  return out;
-}
-
-bool has_values_in_script(const proto::ExecPayload& x) {
-  script_finder scripts;
-  for (auto& word : x.argv()) {
-    if (scripts.is_script(word)
-        && std::ranges::any_of(cut_at_placeholders(word), &text_part::is_name))
-      return true;
-    scripts.add(word);
-  }
-  return false;
 }
 
 } // namespace coppice

@@ -15,10 +15,4 @@ namespace coppice {
 void for_each_text(proto::TaskSpec& x,
                    const std::function<void(const char*, std::string&)>& fun);
 
-/// Returns whether a text of *x* has `{{NAME:raw}}` or a default.
-bool has_raw_or_default(proto::TaskSpec x);
-
-/// Returns whether the command of *x* has a placeholder in a shell's script.
-bool has_values_in_script(const proto::ExecPayload& x);
-
 } // namespace coppice

@@ -83,14 +83,6 @@ std::string with_plain_names(std::string_view field, const std::string& text) {
   return out;
 }
 
-bool has_raw_or_default(std::string_view text) {
-  return std::ranges::any_of(cut_at_placeholders(text), [](auto& x) {
-    return x.is_raw
-           || (x.is_name && x.text.starts_with("event.")
-               && x.text.find(default_mark) != x.text.npos);
-  });
-}
-
 result<std::string> fill_in(std::string_view text, const value_finder& value) {
   std::string out;
   for (auto& part : cut_at_placeholders(text)) {

@@ -48,9 +48,6 @@ std::vector<text_part> cut_at_placeholders(std::string_view text,
 /// checks.
 std::string with_plain_names(std::string_view field, const std::string& text);
 
-/// Returns whether *text* has `{{NAME:raw}}` or a default.
-bool has_raw_or_default(std::string_view text);
-
 /// Replaces each `{{NAME}}` in *text* by its value, which is not expanded
 /// again. `{{{{` stands for `{{`. Braces around anything but a name, such as
 /// `{{.Id}}` or `{{json .}}`, stay as they are. Only for short values:

@@ -192,7 +192,7 @@ void service_planner::merge_report(look& x, proto::ServicePlace& place) {
   auto* said = hosts.report(place, x.name());
   if (!said || is_over(place))
     return;
-  if (said->has_has_data() && knows_data)
+  if (said->has_has_data())
     place.set_has_data(said->has_data() && !place.leaves_data()
                        && !x.row.spec().data_is_cache() && !x.row.removed());
   auto leaves = place.status() == proto::SERVICE_LEAVING;

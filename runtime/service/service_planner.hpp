@@ -129,9 +129,6 @@ public:
 
   reach_book reach;
 
-  /// Whether all managers know `ServicePlace.has_data`.
-  bool knows_data = false;
-
   /// The names of the managers.
   std::set<std::string> managers;
 

@@ -67,8 +67,8 @@ result<proto::UsageRequest> to_request(const usage_query& x, int64_t now_ms) {
   proto::UsageRequest out;
   auto keys = COPPICE_TRY(parse_usage_keys(x.by));
   if (keys == std::vector<std::string>{"owner"})
-    out.set_by_owner(true); // For 0.13.
-  else if (keys != std::vector<std::string>{"product"})
+    out.set_by_owner(true); // For 0.14.
+  if (keys != std::vector<std::string>{"product"})
     out.mutable_by()->Add(keys.begin(), keys.end());
   if (x.month && (x.since || x.until))
     return error{ec::invalid_argument,

@@ -3,9 +3,7 @@
 
 #include "runtime/spec/capabilities.hpp"
 
-#include "runtime/fill/payload_texts.hpp"
 #include "runtime/spec/environment.hpp"
-#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/label_rules.hpp"
 #include "runtime/spec/secret_names.hpp"
 #include "runtime/spec/split_spec.hpp"
@@ -38,17 +36,6 @@ std::vector<std::string> capabilities_needed_by(const proto::TaskSpec& x) {
     out.emplace_back(preempts_label);
   else if (needs_worker_node(x))
     out.emplace_back(needs_node_label);
-  if (!x.split().stored_items().empty() // For 0.13.
-      && (has_values_in_script(x.exec()) || has_raw_or_default(x)))
-    out.emplace_back(quotes_items_label);
-  if (x.reuse() // For 0.13.
-      || std::ranges::any_of(x.exec().files().inputs(),
-                             [](auto& y) { return y.is_row() || y.is_each(); }))
-    out.emplace_back(selects_inputs_label);
-  if (runs_mpi(x.exec())) // For 0.13.
-    out.emplace_back(runs_mpi_label);
-  if (x.exec().terminal() || x.exec().resources().milli_gpus() > 0) // For 0.13.
-    out.emplace_back(version_14_label);
   if (x.exec().has_runs_in())
     std::ranges::move(labels_for(x.exec().runs_in()), std::back_inserter(out));
   std::ranges::move(labels_for(x.run_as(), x.product(), x.exec().secrets()),
@@ -69,19 +56,6 @@ std::vector<std::string> labels_for(const proto::RunAs& who,
 }
 
 std::optional<std::string> describe_missing_capability(std::string_view label) {
-  if (label == quotes_items_label) // For 0.13.
-    return "no connected worker can quote the items of a list of this size for "
-           "a shell; upgrade the workers";
-  if (label == selects_inputs_label) // For 0.13.
-    return "no connected worker supports reuse, or gives a piece only its own "
-           "files; upgrade the workers";
-  if (label == merges_ranks_label) // For 0.13.
-    return "too few workers can store the files of all ranks; upgrade them";
-  if (label == runs_mpi_label) // For 0.13.
-    return "no connected worker supports --mpi; upgrade the workers";
-  if (label == version_14_label) // For 0.13.
-    return "no connected worker supports terminals and parts of GPUs; upgrade "
-           "the workers";
   if (std::ranges::contains(builtin_labels, label))
     return "only scheduling clients ask for its kind, and its options need a "
            "worker node";

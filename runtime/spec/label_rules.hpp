@@ -45,30 +45,15 @@ inline constexpr std::string_view needs_node_label = "@runs=scripts";
 /// classes by it.
 inline constexpr std::string_view preempts_label = "@preempts=commands";
 
-/// Label of the workers that quote a stored item in the script of a shell.
-inline constexpr std::string_view quotes_items_label = "@quotes=items";
-
-/// Label of the workers that know `reuse`, and the inputs of single pieces.
-inline constexpr std::string_view selects_inputs_label = "@selects=inputs";
-
-/// Label of the workers that know `mpi`.
-inline constexpr std::string_view runs_mpi_label = "@runs=mpi";
-
-/// Label of the workers that know `RankInfo.shares_files`.
-inline constexpr std::string_view merges_ranks_label = "@merges=ranks";
-
-/// Label of the workers that know `milli_gpus` and `terminal`.
-inline constexpr std::string_view version_14_label = "@knows=0.14";
-
 /// The labels that every worker node announces. Stored classes of tasks require
 /// them, so none may be removed or changed.
 inline constexpr std::string_view builtin_labels[] = {
-  needs_node_label,     preempts_label,     quotes_items_label,
-  "@books=resources",   "@moves=files",     "@resumes=files",
-  "@shares=inputs",     "@hides=variables", "@continues=commands",
-  "@times=attempts",    "@runs=ranks",      "@fills=fields",
-  selects_inputs_label, runs_mpi_label,     merges_ranks_label,
-  version_14_label,
+  needs_node_label,   preempts_label,     "@quotes=items",
+  "@books=resources", "@moves=files",     "@resumes=files",
+  "@shares=inputs",   "@hides=variables", "@continues=commands",
+  "@times=attempts",  "@runs=ranks",      "@fills=fields",
+  "@selects=inputs",  "@runs=mpi",        "@merges=ranks",
+  "@knows=0.14",
 };
 
 /// Label of the workers that other machines cannot reach. A gang runs only on

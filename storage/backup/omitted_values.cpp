@@ -7,7 +7,6 @@
 #include "runtime/task/task_state.hpp"
 #include "runtime/text/message_text.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 namespace coppice {
 
@@ -44,10 +43,7 @@ std::optional<std::string> omit_private_values(const table_view& view,
       change.set_original_spec(std::move(*spec));
       out = change.SerializeAsString();
     }
-  // For 0.13. It would retry a task with the markers as its values.
-  if (out
-      && (get_format(view) < safe_defaults_format
-          || may_still_run(view, task_id_from_key(key))))
+  if (out && may_still_run(view, task_id_from_key(key)))
     out.reset();
   return out;
 }

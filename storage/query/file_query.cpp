@@ -107,15 +107,6 @@ result<proto::ReadFilesReply> read_objects(const table_view& view,
     if (!row)
       return object_is_gone(is_object_id(range.id()) ? range.id() : "that");
     auto data = get_object_data(view, range.id());
-    // For 0.13. Its workers would take the checkpoint for damaged and start
-    // over, but leave the task to another node after this error.
-    if (proto::FilePage page;
-        !x.knows_patches() && is_object_id(range.id(), object_kind::page)
-        && page.ParseFromString(std::string{data})
-        && std::ranges::any_of(page.entries(), &proto::FileEntry::patches_size))
-      return error{ec::protocol_violation,
-                   "only Coppice 0.14 can read this checkpoint; upgrade the "
-                   "node or client"};
     data = data.substr(std::min<size_t>(range.offset(), data.size()), room);
     room -= data.size();
     row->set_data(std::string{data});
@@ -129,7 +120,6 @@ proto::SweepFilesReply list_objects(const table_view& view,
   proto::SweepFilesReply out;
   *out.mutable_head() = get_files_head(view);
   out.set_now_ms(get_time(view).state_ms);
-  out.set_keeps_marks(true); // For 0.13.
   if (x.has_chunks_after())
     for (auto& row :
          get_chunk_files(view, x.chunks_after(), max_message_objects))

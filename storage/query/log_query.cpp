@@ -6,7 +6,6 @@
 #include "runtime/output/output_end.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 
@@ -28,8 +27,6 @@ result<proto::OutputsReply> find_log_terms(const table_view& view,
   if (!row || !product)
     return no_such_task(id);
   proto::OutputsReply out;
-  if (get_format(view) < safe_defaults_format)
-    return out;
   out.set_product(product->name());
   auto job = is_piece(*row) ? get_parent(view, id, *row) : std::nullopt;
   auto used = job ? job->job().log_bytes() : 0;

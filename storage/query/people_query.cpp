@@ -142,8 +142,7 @@ std::vector<proto::Request> requests_to_stop(const table_view& view,
   auto has_left = person.is_member() && person.is_revoked();
   proto::DefinitionCommand x;
   for (auto& row : get_triggers_of(view, owner))
-    // For 0.13: there, the revocation itself pauses nothing.
-    if (row.paused() || has_left)
+    if (row.paused())
       x.add_pause(trigger_in(row).name());
   if (x.pause_size() > 0)
     *out.emplace_back().mutable_change_flows()->mutable_change() = x;

@@ -121,7 +121,7 @@ proto::UsageReply sum_usage(const table_view& view,
   auto first_day = usage_day(what.since_ms());
   auto last_day = what.has_until_ms() ? usage_day(what.until_ms()) : UINT32_MAX;
   std::vector<std::string> by{what.by().begin(), what.by().end()};
-  if (by.empty())
+  if (by.empty()) // For 0.14. Its clients send only `by_owner`.
     by = {what.by_owner() ? "owner" : "product"};
   auto add = [&](const usage_key& key, const proto::UsageRow& x) {
     if (key.day < first_day || key.day > last_day

@@ -358,7 +358,7 @@ void count_products(const table_view& view, int64_t state_ms,
       *x.mutable_held() = leased.room();
   }
   set_products(out, std::move(all));
-  out.set_has_totals(true); // For 0.13.
+  out.set_has_totals(true);
   if (get_format(view) >= resume_format)
     *out.mutable_lost() = get_lost_time_row(view);
 }
@@ -374,7 +374,8 @@ std::set<uint32_t> get_counted_classes(const table_view& view, int64_t now_ms) {
 
 proto::CountsReply merge_counts(std::vector<proto::CountsReply> shards) {
   proto::CountsReply out;
-  out.set_has_totals(!shards.empty()); // For 0.13.
+  // Nodes ignore the flag, but it is part of the JSON that users get.
+  out.set_has_totals(!shards.empty());
   product_counts products;
   need_table needs;
   std::map<int64_t, hourly_end_counts> hours;

@@ -5,9 +5,9 @@
 
 #include "runtime/spec/kind_table.hpp"
 #include "runtime/spec/task_resources.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/rows/task_tables.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <cstdint>

@@ -12,7 +12,6 @@
 #include "storage/rows/regeneration_tables.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <string>

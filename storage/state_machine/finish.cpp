@@ -19,7 +19,6 @@
 #include "storage/state_machine/commands.hpp"
 #include "storage/state_machine/own_failures.hpp"
 #include "storage/state_machine/work_turns.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -6,12 +6,12 @@
 // attempts.
 
 #include "runtime/task/retry_policy.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/file_rows.hpp"
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <set>

@@ -15,7 +15,6 @@
 #include "storage/rows/gang_rows.hpp"
 #include "storage/rows/reusable_work.hpp"
 #include "storage/state_machine/commands.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <optional>

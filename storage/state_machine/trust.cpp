@@ -5,10 +5,10 @@
 
 #include "runtime/access/identity.hpp"
 #include "runtime/access/revocations.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/trust_rows.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/state_machine/revocations.hpp"
-#include "storage/tables/formats.hpp"
 
 #include <algorithm>
 #include <limits>

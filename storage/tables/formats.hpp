@@ -13,14 +13,13 @@ namespace coppice {
 
 /// A leader raises older tables to this format at once, and serves nothing
 /// before. Managers and workers that do not know it are refused.
-inline constexpr uint32_t oldest_served_format = 28;
+inline constexpr uint32_t oldest_served_format = 29;
 
-/// Adds commands that run once by default, due times that outlast an edit, and
-/// the backlogs of paused triggers.
-inline constexpr uint32_t safe_defaults_format = 29;
+/// The format of release 0.15. It has the same rows and rules as format 29.
+inline constexpr uint32_t release_15_format = 30;
 
 /// Newest format that this version knows. An entry of the log raises the tables
 /// of a group to it once all managers know it.
-inline constexpr uint32_t tables_format = safe_defaults_format;
+inline constexpr uint32_t tables_format = release_15_format;
 
 } // namespace coppice

@@ -9,6 +9,7 @@
 #include "files/copies/readonly_inputs.hpp"
 #include "files/environments/environment_shelf.hpp"
 #include "files/object_reader.hpp"
+#include "files/object_writer.hpp"
 #include "files/output_removal.hpp"
 #include "files/resume_files.hpp"
 #include "files/task_outputs.hpp"
@@ -323,31 +324,23 @@ CAF_TEST(a save sends only the blocks that have changed) {
   CAF_CHECK(has_patches);
 }
 
-CAF_TEST(patches are not written for the previous release and not given to it) {
-  proto::TaskFiles named;
-  named.add_resume("state");
-  resume_files saver{at, named};
-  std::string text(2 * mib, 'a');
-  auto is_readable_by_old_nodes = [&] {
-    ++text[mib];
-    write_text(work / "state", text);
-    auto tree = unwrap(saver.save_running(how, [](bool) {})).value().tree.id();
-    auto old = how;
-    old.cache = nullptr;
-    old.ask = [&](std::vector<proto::Request> xs) {
-      for (auto& x : xs)
-        x.mutable_read_files()->clear_knows_patches();
-      return how.ask(std::move(xs));
-    };
-    auto read = read_manifests(old, {tree});
-    CAF_CHECK(read || may_pass(read.error()));
-    return read.has_value();
+// For 0.14.
+CAF_TEST(the store and its readers announce that they know patches) {
+  auto reads = 0;
+  auto watched = how;
+  watched.cache = nullptr;
+  watched.ask = [&](std::vector<proto::Request> xs) {
+    for (auto& x : xs)
+      if (x.read_files().ranges_size() > 0) {
+        CAF_CHECK(x.read_files().knows_patches());
+        ++reads;
+      }
+    return how.ask(std::move(xs));
   };
-  policy.takes_patches = false;
-  CAF_CHECK(is_readable_by_old_nodes());
-  CAF_CHECK(is_readable_by_old_nodes());
-  policy.takes_patches = true;
-  CAF_CHECK(!is_readable_by_old_nodes());
+  write_text(top / "data/a", "text");
+  auto tree = unwrap(store_as(how, top / "data")).tree.id();
+  CAF_CHECK(read_manifests(watched, {tree}).has_value() && reads > 0);
+  CAF_CHECK(unwrap(object_writer::open(how)).limits().takes_patches());
 }
 
 CAF_TEST(tasks share one copy of a read - only input) {

@@ -6,7 +6,6 @@
 #include "files/collector.hpp"
 #include "runtime/os/unique_fd.hpp"
 #include "runtime/output/output_end.hpp"
-#include "storage/old_formats.hpp"
 #include "storage/query/log_query.hpp"
 #include "tests/files/memory_cluster.hpp"
 #include "tests/support/seeds.hpp"
@@ -217,14 +216,6 @@ CAF_TEST(a task keeps its latest logs and counts each once) {
     [&](auto& view) { return get_task_files(view, machine::key(id)); });
   CAF_CHECK(files.logs_size() == 2 && files.logs(0).attempt() == 2
             && !files.has_outputs());
-}
-
-CAF_TEST(nothing is stored before the upgrade) {
-  shard.start_over(lasting_changes_format);
-  write_text(file, letters(5'000));
-  auto done = store_log(access(), {machine::key(shard.leased_task()), 1}, file,
-                        nullptr);
-  CAF_CHECK(!done && done.error().code == ec::conflict && stored_bytes() == 0);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()

@@ -16,11 +16,26 @@ using namespace coppice;
 
 namespace {
 
+/// Stand for the features of the newest format, one for each predicate.
+constexpr format_row sample_features[] = {
+  {.what = "reuse", .in_task = [](auto& x) { return x.reuse(); }},
+  {.what = "--discard",
+   .in_change = [](auto& x) { return x.discard_size() > 0; }},
+  {.what = "data = cache",
+   .in_service = [](auto& x) { return x.data_is_cache(); }},
+  {.what = "runs", .in_flow = [](auto& x) { return x.runs() > 0; }},
+};
+
 template <class T>
-uint32_t format_of(const std::string& json) {
+T parse_json(const std::string& json) {
   T x;
   CAF_REQUIRE(google::protobuf::util::JsonStringToMessage(json, &x).ok());
-  return format_needed_by(x).format;
+  return x;
+}
+
+template <class T>
+uint32_t format_of(const std::string& json) {
+  return format_needed_by(parse_json<T>(json), sample_features).format;
 }
 
 uint32_t format_of_change(const std::string& json) {
@@ -29,13 +44,7 @@ uint32_t format_of_change(const std::string& json) {
 
 const std::pair<std::string, uint32_t> tasks[] = {
   {R"({"exec": {"argv": ["true"]}})", 0},
-  {R"({"node": "a", "delay": "1s", "exec": {"secrets": ["key"]}})", 0},
-  {R"({"exec": {"separateStreams": true}})", safe_defaults_format},
-  {R"({"retry": {"onceByDefault": true}})", safe_defaults_format},
-  {R"({"reuse": true})", safe_defaults_format},
-  {R"({"split": {"pieceName": "{{item}}"}})", safe_defaults_format},
-  {R"({"exec": {"files": {"inputs": [{"isRow": true}]}}})",
-   safe_defaults_format},
+  {R"({"reuse": true})", tables_format},
 };
 
 } // namespace
@@ -54,34 +63,29 @@ CAF_TEST(a task needs the same format wherever it stands) {
   }
 }
 
-CAF_TEST(each and stored rows need their format only in a flow) {
-  for (std::string flow :
-       {R"({"jobs": [{"each": ["a"]}]})",
-        R"({"jobs": [{"task": {"split": {"storedItems": "t"}}}]})"}) {
-    CAF_CHECK_EQUAL(format_of_change(R"({"put": [)" + flow + "]}"),
-                    safe_defaults_format);
-    for (auto& run : {R"({"flow": {"flow": )" + flow + "}}",
-                      R"({"flow": {"flows": [)" + flow + "]}}"})
-      CAF_CHECK_EQUAL(format_of<proto::TaskSpec>(run), safe_defaults_format);
-  }
-  CAF_CHECK_EQUAL(
-    format_of<proto::TaskSpec>(R"({"split": {"storedItems": "t"}})"), 0u);
+CAF_TEST(a flow needs the same format in a definition and in a run) {
+  const std::string flow = R"({"runs": 1})";
+  CAF_CHECK_EQUAL(format_of_change(R"({"put": [)" + flow + "]}"),
+                  tables_format);
+  for (auto& run : {R"({"flow": {"flow": )" + flow + "}}",
+                    R"({"flow": {"flows": [)" + flow + "]}}"})
+    CAF_CHECK_EQUAL(format_of<proto::TaskSpec>(run), tables_format);
 }
 
-CAF_TEST(raw values and defaults need their format) {
-  CAF_CHECK_EQUAL(format_of<proto::TaskSpec>(
-                    R"({"split": {"count": 2}, "text": "{{piece:raw}}"})"),
-                  safe_defaults_format);
-  for (auto* change :
-       {R"({"put": [{"jobs": [{"task": {"text": "{{a:raw}}"}}]}]})",
-        R"({"put": [{"trigger": {"when": ["{{event.a:-0}} > 1"]}}]})",
-        R"({"putTriggers": [{"with": {"a": "{{event.a:-}}"}}]})",
-        R"({"putTriggers": [{"task": {"text": "{{event.a:-}}"}}]})"})
-    CAF_CHECK_EQUAL(format_of_change(change), safe_defaults_format);
-}
-
-CAF_TEST(a service needs a format only for its newer keys) {
-  CAF_CHECK_EQUAL(format_of<proto::ServiceSpec>(R"({"name": "web"})"), 0u);
-  CAF_CHECK_EQUAL(format_of<proto::ServiceSpec>(R"({"dataIsCache": true})"),
-                  safe_defaults_format);
+CAF_TEST(a request needs the format of what it carries and names the feature) {
+  auto feature_in = [](const proto::Request& x) -> std::string {
+    return format_needed_by(x, sample_features).what;
+  };
+  for (auto [json, what] :
+       {std::pair{R"({"changeFlows": {"change": {"discard": ["p/t"]}}})",
+                  "--discard"},
+        {R"({"change": {"change": {"values": {"reuse": true}}}})", "reuse"},
+        {R"({"service": {"apply": {"dataIsCache": true}}})", "data = cache"},
+        {R"({"service": {"apply": {"name": "web"}}})", ""}})
+    CAF_CHECK_EQUAL(feature_in(parse_json<proto::Request>(json)), what);
+  proto::Request submit;
+  for (auto& [task, format] : tasks)
+    submit.mutable_submit()->add_specs(
+      parse_json<proto::TaskSpec>(task).SerializeAsString());
+  CAF_CHECK_EQUAL(feature_in(submit), "reuse");
 }

@@ -7,6 +7,7 @@
 #include "planning/runs/run_retries.hpp"
 #include "runtime/flow/flow_start.hpp"
 #include "runtime/spec/submit_item.hpp"
+#include "storage/old_formats.hpp"
 #include "storage/rows/spec_reader.hpp"
 #include "storage/state_machine/commands.hpp"
 #include "storage/tables/formats.hpp"
@@ -27,8 +28,9 @@ struct run_fixture {
     aut.enrol("n1", 1);
   }
 
-  bool is_newest_format() const {
-    return aut.format() == tables_format;
+  /// Returns whether commands must be those that older logs have.
+  bool replays_old_retries() const {
+    return aut.format() <= lasting_changes_format;
   }
 
   static proto::FlowJob& add(proto::Flow& to, const std::string& name,
@@ -78,7 +80,7 @@ struct run_fixture {
   proto::TaskRef submit(const proto::TaskSpec& spec) {
     proto::Command command;
     *command.mutable_submit()->add_items() = item_of(spec, binding);
-    command.mutable_submit()->set_keeps_dependencies(is_newest_format());
+    command.mutable_submit()->set_keeps_dependencies(!replays_old_retries());
     auto id = run(command).submit().items(0).id();
     settle();
     return id;
@@ -99,7 +101,7 @@ struct run_fixture {
   /// Applies a command, and tells the planner about the changed runs.
   proto::Outcome run(proto::Command x) {
     if (x.has_retry())
-      x.mutable_retry()->set_takes_back_idle(is_newest_format());
+      x.mutable_retry()->set_takes_back_idle(!replays_old_retries());
     auto outcome = aut.run(std::move(x));
     for (auto& y : outcome.runs())
       planner.changed(y);

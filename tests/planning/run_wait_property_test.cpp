@@ -4,6 +4,7 @@
 // Tests the invariants of runs that queue behind a flow's concurrency limit,
 // under random user actions, timeouts and leader changes.
 
+#include "storage/old_formats.hpp"
 #include "tests/planning/run_fixture.hpp"
 #include "tests/storage/run_laws.hpp"
 #include "tests/support/seeds.hpp"
@@ -11,6 +12,7 @@
 #include <caf/test/unit_test.hpp>
 
 #include <algorithm>
+#include <array>
 #include <deque>
 #include <random>
 #include <string>
@@ -26,7 +28,8 @@ namespace {
 class competing_runs : public test::run_fixture {
 public:
   explicit competing_runs(uint32_t seed)
-    : run_fixture(seed % 3 == 0 ? oldest_served_format : tables_format),
+    : run_fixture(std::array{lasting_changes_format, oldest_served_format,
+                             tables_format}[seed % 3]),
       rng_(seed) {
     flow_.set_runs(1 + below(2));
     flow_.set_attempts(1 + below(2));
@@ -42,7 +45,7 @@ public:
   /// Runs random actions, then checks that every run ends.
   void play() {
     for (auto i = 0; i < 300; ++i) {
-      if (i == 150 && !is_newest_format())
+      if (i == 150 && aut.format() < tables_format)
         aut.raise_format(tables_format);
       if (below(3) == 0)
         random_action();

@@ -8,9 +8,9 @@
 using namespace coppice;
 
 CAF_TEST(versions are compared by their numbers) {
-  for (auto* x : {"0.13", "0.13.0", "0.14.2", "0.100.0", "1.0.0", "10.2.0"})
+  for (auto* x : {"0.14", "0.14.0", "0.15.2", "0.100.0", "1.0.0", "10.2.0"})
     CAF_CHECK(is_supported_release(x));
-  for (auto* x : {"0.12.9", "0.6.0", "0.1.0", "0.2.13"})
+  for (auto* x : {"0.13.9", "0.6.0", "0.1.0", "0.2.14"})
     CAF_CHECK(!is_supported_release(x));
 }
 
@@ -23,6 +23,6 @@ CAF_TEST(the refusal says what to do and is not final for the node) {
   auto why = unsupported_node("w1");
   CAF_CHECK(why.code == ec::protocol_violation);
   CAF_CHECK_EQUAL(why.message,
-                  "node w1 runs a version before 0.13, which this cluster does "
+                  "node w1 runs a version before 0.14, which this cluster does "
                   "not support: upgrade it");
 }

@@ -31,7 +31,7 @@ from ._profile import profile_for, task_profile
 from ._values import AnyPath, Json, to_json
 
 #: The package also runs without being installed, so it cannot look up its version.
-USER_AGENT = "coppice-python/0.14"
+USER_AGENT = "coppice-python/0.15"
 JSON_TYPE = "application/json"
 CONNECT_SECONDS = 3.0
 #: The timeout of one request to one gateway.

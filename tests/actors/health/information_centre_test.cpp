@@ -347,14 +347,14 @@ CAF_TEST(a node of an unsupported release is refused and logged once) {
   start();
   auto line = unsupported_node("a").message;
   const log_counter logged{line};
-  for (auto* old : {"", "0.6.0", "0.12.0"}) {
+  for (auto* old : {"", "0.6.0", "0.13.0"}) {
     version = old;
     auto refused = enter("a", 1);
     CAF_CHECK_EQUAL(refused->said.error().message(), line);
   }
   CAF_CHECK_EQUAL(logged.count(), 1);
   CAF_CHECK_EQUAL(state_of("a"), "");
-  version = "0.13.0";
+  version = "0.14.0";
   CAF_CHECK(!enter("a", 2)->said.has_error());
 }
 

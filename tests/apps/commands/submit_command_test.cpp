@@ -107,19 +107,11 @@ CAF_TEST(a file that cannot be read is a usage error) {
   CAF_CHECK(run({"submit", "/"}) == exit_code::usage);
 }
 
-CAF_TEST(no command sends what the format does not allow yet) {
+CAF_TEST(the features of the previous release need no newer format) {
+  store.format = oldest_served_format;
   auto once = R"({"kind":"noop","retry":{"onceByDefault":true}})";
-  CAF_CHECK(submit(once) == exit_code::refused);
-  CAF_CHECK(complains("does not support retry.once_by_default yet"));
-  CAF_CHECK(run({"service", "move", "p/db", "--afresh"}) == exit_code::refused);
-  CAF_CHECK(complains("does not support --afresh yet"));
-  CAF_CHECK(run({"trigger", "resume", "p/t", "--discard"})
-            == exit_code::refused);
-  CAF_CHECK(complains("does not support --discard yet"));
-  CAF_CHECK_EQUAL(store.submits.load(), 0u);
-  CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::success);
-  store.format = tables_format;
   CAF_CHECK(submit(once) == exit_code::success);
+  CAF_CHECK(run({"run", "--node=a", "--", "true"}) == exit_code::success);
 }
 
 CAF_TEST(a manager of an unsupported release is only read) {
@@ -128,7 +120,7 @@ CAF_TEST(a manager of an unsupported release is only read) {
   auto text = err.str();
   CAF_CHECK_EQUAL(text,
                   "coppice: the manager at 127.0.0.1:" + std::to_string(port)
-                    + " runs a version before 0.13, which this client does not "
+                    + " runs a version before 0.14, which this client does not "
                       "support: upgrade it\n");
   CAF_CHECK(submit(test::noop_line(1)) == exit_code::no_cluster);
   CAF_CHECK_EQUAL(store.submits.load(), 0u);

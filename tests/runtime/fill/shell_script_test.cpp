@@ -193,8 +193,7 @@ CAF_TEST(an item that does not fit fails only its piece) {
   // A worker fills in a stored item.
   job.mutable_split()->clear_items();
   job.mutable_split()->set_stored_items("list");
-  CAF_CHECK(capabilities_needed_by(job)
-            == (words{"@runs=scripts", "@quotes=items"}));
+  CAF_CHECK(capabilities_needed_by(job) == words{"@runs=scripts"});
   auto piece = split_spec{job}.piece(0);
   CAF_CHECK(!give_item(piece, "$(b)"));
 }

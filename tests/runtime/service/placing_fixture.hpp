@@ -23,7 +23,6 @@ struct placing_fixture {
 
   void make_planner() {
     planner.emplace(limits, service_retry_limits{}, now);
-    planner->knows_data = true;
   }
 
   // -- nodes ------------------------------------------------------------------

@@ -3,6 +3,7 @@
 
 #include "runtime/spec/capabilities.hpp"
 
+#include "runtime/spec/gang_spec.hpp"
 #include "runtime/spec/label_rules.hpp"
 
 #include <caf/test/unit_test.hpp>
@@ -27,7 +28,11 @@ CAF_TEST(options that only nodes support need one label) {
         "exec {files {outputs: 'o'}}", "exec {files {resume: 'r'}}",
         "exec {stop_signal: 'INT'}", "exec {continue_on: 3}", "exec {nodes: 2}",
         "exec {private_env {key: 'A'}}", "timeouts {stop {seconds: 1}}",
-        "timeouts {attempt {seconds: 1}}",
+        "timeouts {attempt {seconds: 1}}", "exec {terminal: true}",
+        "exec {resources {milli_gpus: 500}}", "exec {nodes: 2 mpi: true}",
+        "reuse: true exec {files {outputs: 'o'}}",
+        "exec {files {inputs {is_row: true}}}",
+        "exec {files {inputs {is_each: true}}}",
         "text: '{{item.a}}' split {stored_items: 'list'}"}) {
     proto::TaskSpec x;
     CAF_REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &x));
@@ -35,18 +40,7 @@ CAF_TEST(options that only nodes support need one label) {
   }
 }
 
-CAF_TEST(reuse and the files of single pieces need a worker that knows them) {
-  for (auto* text : {"reuse: true exec {script: 'ls'}",
-                     "exec {files {inputs {is_row: true}}}",
-                     "exec {files {inputs {is_each: true}}}"}) {
-    proto::TaskSpec x;
-    CAF_REQUIRE(google::protobuf::TextFormat::ParseFromString(text, &x));
-    CAF_CHECK(capabilities_needed_by(x)
-              == (labels{"@runs=scripts", "@selects=inputs"}));
-  }
-}
-
-CAF_TEST(a gang of mpirun needs a worker that knows MPI unless it opts out) {
+CAF_TEST(a gang of mpirun runs MPI unless it opts out) {
   for (auto [text, is_mpi] :
        {std::pair{"nodes: 2 mpi: true script: 'ls'", true},
         {"nodes: 1 argv: 'mpirun'", true},
@@ -58,8 +52,7 @@ CAF_TEST(a gang of mpirun needs a worker that knows MPI unless it opts out) {
     proto::TaskSpec x;
     CAF_REQUIRE(
       google::protobuf::TextFormat::ParseFromString(text, x.mutable_exec()));
-    CAF_CHECK_EQUAL(
-      std::ranges::contains(capabilities_needed_by(x), "@runs=mpi"), is_mpi);
+    CAF_CHECK_EQUAL(runs_mpi(x.exec()), is_mpi);
   }
 }
 
@@ -82,7 +75,8 @@ CAF_TEST(nodes announce each label that stored classes may require) {
        {"@runs=scripts", "@books=resources", "@moves=files", "@resumes=files",
         "@preempts=commands", "@shares=inputs", "@continues=commands",
         "@hides=variables", "@times=attempts", "@runs=ranks", "@fills=fields",
-        "@quotes=items", "@selects=inputs", "@runs=mpi"}) {
+        "@quotes=items", "@selects=inputs", "@runs=mpi", "@merges=ranks",
+        "@knows=0.14"}) {
     CAF_CHECK(std::ranges::contains(builtin_labels, x));
     CAF_CHECK(parse_class_rule(x) && !parse_label_rule(x));
     CAF_CHECK(describe_missing_capability(x).has_value());
