@@ -212,8 +212,8 @@ proto::Reply task_tracker_state::explain(const proto::ExplainRequest& x) {
       auto& out = *reply.mutable_explain();
       auto* held = book.find({id.value(), task.attempt()});
       merge_live(held, task);
-      for (auto& line :
-           explain_state(task, wall_clock_ms(), held && held->started_ms == 0))
+      auto is_preparing = held && held->started_ms == 0;
+      for (auto& line : explain_state(task, wall_clock_ms(), is_preparing))
         out.add_lines(std::move(line));
       for (auto& line : orders.explain(book, {id.value(), task.attempt()}))
         out.add_lines(std::move(line));

@@ -59,12 +59,13 @@ std::string find_conda() {
 std::vector<std::string> tool_labels() {
   auto has_apptainer = !find_tool({"apptainer"}).empty();
   auto has_uv = !find_tool({"uv"}).empty();
+  auto has_python = has_uv || has_working_venv();
   std::vector<std::string> out;
   // Stored classes of tasks may require "docker-hub".
   for (auto& [name, works] : {std::pair{"apptainer", has_apptainer},
                               {"conda", !find_conda().empty()},
                               {"docker-hub", has_apptainer},
-                              {"python", has_uv || has_working_venv()},
+                              {"python", has_python},
                               {"sh", true},
                               {"uv", has_uv}})
     if (works)

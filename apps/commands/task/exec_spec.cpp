@@ -325,8 +325,6 @@ result<proto::SpecChange> spec_change(const arguments& args) {
   COPPICE_TRY(set_words(args, values, !args.text("script").empty()));
   for (auto* set : {set_product_key_and_name, set_start_time})
     COPPICE_TRY(set(args, values));
-  // In the range of a loop, GCC 16.2 destroys the temporaries of an operand
-  // that || skips.
   auto has_start = args.has("in") || args.has("at");
   for (auto [key, is_given] : {std::pair{"command", args.separated},
                                {"script", args.has("script")},
