@@ -19,12 +19,14 @@ trap 'echo saved >state; echo warned >>"$LEDGER"' USR1
 sleep 999 & while :; do wait; done
 """
 
-COUNT_SIGNALS = """
+# Two of these share a file. Python is unbuffered in a task, so `print` would write each word separately.
+COUNT_SIGNALS = r"""
 import signal, sys
 signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM])
 open(sys.argv[1], "w").close()
 signal.sigwait([signal.SIGTERM])
-print(sys.argv[1], 2 if signal.sigtimedwait([signal.SIGTERM], 1) else 1)
+count = 2 if signal.sigtimedwait([signal.SIGTERM], 1) else 1
+sys.stdout.write(f"{sys.argv[1]} {count}\n")
 """
 
 
