@@ -9,10 +9,12 @@ function(coppice_prepare_for_headers target)
   add_dependencies(${target} coppice_proto_headers)
 endfunction()
 
-# Compiles the given targets with the precompiled headers, in a unity build.
+# Compiles the given targets in batches and with the precompiled headers, in a
+# unity build.
 function(coppice_use_headers)
   if(TARGET coppice_headers)
     foreach(target IN LISTS ARGN)
+      coppice_batch_sources(${target})
       coppice_prepare_for_headers(${target})
       target_precompile_headers(${target} REUSE_FROM coppice_headers)
     endforeach()
@@ -51,3 +53,7 @@ function(coppice_add_headers target)
 endfunction()
 
 coppice_add_headers(coppice_headers)
+if(CMAKE_BUILD_TYPE STREQUAL "Release")
+  coppice_add_headers(coppice_cold_headers)
+  target_compile_options(coppice_cold_headers PRIVATE -O1)
+endif()

@@ -39,6 +39,17 @@ if(CMAKE_BUILD_TYPE MATCHES "Rel")
   add_compile_options(-fno-plt)
 endif()
 
+# Programs load the compiler's libraries, since those of the system may be older.
+# Unlike RUNPATH, an RPATH also holds for what libraries need. CMAKE_BUILD_RPATH
+# would append an empty entry, which stands for the working directory.
+find_file(libstdcxx libstdc++.so PATHS ${CMAKE_CXX_IMPLICIT_LINK_DIRECTORIES}
+  NO_DEFAULT_PATH NO_CACHE REQUIRED)
+file(REAL_PATH "${libstdcxx}" libstdcxx)
+cmake_path(GET libstdcxx PARENT_PATH compiler_libraries)
+if(NOT compiler_libraries STREQUAL "/usr/lib/${CMAKE_LIBRARY_ARCHITECTURE}")
+  add_link_options(LINKER:--disable-new-dtags "LINKER:-rpath,${compiler_libraries}")
+endif()
+
 if(COPPICE_SANITIZE)
   # Everything, third-party inline code too. UBSan's null check reports CAF's
   # init_fun_factory.hpp:85 falsely. The others that are off take a quarter of
@@ -62,6 +73,7 @@ function(coppice_add_layer name)
   add_library(coppice_${name} STATIC ${ARGN})
   add_library(coppice::${name} ALIAS coppice_${name})
   target_link_libraries(coppice_${name} PUBLIC coppice::options)
+  coppice_split_cold_sources(coppice_${name})
   coppice_use_headers(coppice_${name})
 endfunction()
 

@@ -2,10 +2,8 @@
 # SPDX-License-Identifier: BSD-3-Clause
 
 # A suite is one file *_test.cpp, and its name is CAF_SUITE there. In a unity
-# build a few of them are compiled as one. Their names would clash, so each gets
-# a namespace of its own; their headers come first, outside of all of them.
-
-set(COPPICE_SUITES_AT_ONCE 21)
+# build they are compiled in the batches of Batches.cmake. Their names would clash,
+# so each gets a separate namespace; their headers come first, outside of all of them.
 
 # Writes one file that has the given suites.
 function(coppice_write_suites file)
@@ -37,13 +35,22 @@ function(coppice_suite_sources out program)
     set(${out} ${ARGN} PARENT_SCOPE)
     return()
   endif()
+  coppice_edited_sources(edited ${program}_suites ${ARGN})
+  set(batches)
+  foreach(source IN LISTS ARGN)
+    if(source IN_LIST edited)
+      get_filename_component(batch "${source}" NAME_WE)
+    else()
+      coppice_batch_of(batch "${source}")
+    endif()
+    list(APPEND batches ${batch})
+    list(APPEND suites_of_${batch} "${source}")
+  endforeach()
+  list(REMOVE_DUPLICATES batches)
   set(written)
-  list(LENGTH ARGN count)
-  math(EXPR last "${count} - 1")
-  foreach(first RANGE 0 ${last} ${COPPICE_SUITES_AT_ONCE})
-    list(SUBLIST ARGN ${first} ${COPPICE_SUITES_AT_ONCE} some)
-    set(file "${CMAKE_CURRENT_BINARY_DIR}/suites/${program}_${first}.cpp")
-    coppice_write_suites("${file}" ${some})
+  foreach(batch IN LISTS batches)
+    set(file "${CMAKE_CURRENT_BINARY_DIR}/suites/${program}_${batch}.cpp")
+    coppice_write_suites("${file}" ${suites_of_${batch}})
     list(APPEND written "${file}")
   endforeach()
   set(${out} ${written} PARENT_SCOPE)

@@ -100,8 +100,10 @@ add_subdirectory(generated)
 
 coppice_add_test(unit.terminal_test FILES browser/terminal_test.mjs
   COMMAND node "${CMAKE_CURRENT_SOURCE_DIR}/browser/terminal_test.mjs")
+coppice_add_test(process.batches_test COMMAND scripts/batches_test.py)
 coppice_add_test(process.layers_test COMMAND scripts/layers_test.py)
 coppice_add_test(process.lint_test COMMAND scripts/lint_test.py)
+coppice_add_test(process.loops_test COMMAND scripts/loops_test.py)
 coppice_add_test(process.process_dump_test COMMAND scripts/process_dump_test.py)
 coppice_add_test(process.release_test COMMAND scripts/release_test.py)
 coppice_add_test(process.stages_test COMMAND scripts/stages_test.py)

@@ -104,6 +104,15 @@ class VersionTest(unittest.TestCase):
         self.assertIn("__stack_chk_fail", calls)
         self.assertRegex(calls, r"printf_chk")
 
+    def test_the_program_finds_the_libraries_of_its_compiler(self):
+        dynamic = output("readelf", "--dynamic", BINARY)
+        self.assertNotIn("RUNPATH", dynamic)
+        # An empty or relative entry would load libraries from the folder of a task.
+        self.assertNotRegex(dynamic, r"rpath: (\[|.*:)[^/]")
+        loader = re.search(r"interpreter: (.*)]", output("readelf", "--segments", BINARY))[1]
+        loaded = re.search(r"libstdc\+\+\S* => (\S+)", output(loader, "--inhibit-cache", "--list", BINARY))[1]
+        self.assertTrue(os.path.samefile(loaded, output("g++", "-print-file-name=libstdc++.so.6").strip()), loaded)
+
     def test_timed_waits_do_not_depend_on_the_date(self):
         calls = output("nm", "--dynamic", "--undefined-only", BINARY)
         self.assertIn("pthread_cond_clockwait", calls)
