@@ -55,7 +55,7 @@ node_config config_of(size_t index, settings all,
        {"regeneration.cooldown", "0s"}});
   else
     all.insert({{"worker.managers", "127.0.0.1:1, 127.0.0.1:2, 127.0.0.1:3"},
-                {"worker.slots", "4"},
+                {"worker.slots", std::to_string(slots_of_worker)},
                 {"worker.ram", "256MiB"},
                 {"worker.gpus", "0, 1"},
                 {"worker.labels", "rack=" + name}});

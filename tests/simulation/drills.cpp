@@ -20,8 +20,6 @@ namespace {
 /// A command with `saves_regularly` first saves at this step.
 constexpr uint32_t first_saved_step = 15;
 
-constexpr uint32_t slots_of_worker = 4;
-
 /// Submits the command of a drill, and watches it.
 class drill {
 public:

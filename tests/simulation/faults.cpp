@@ -212,8 +212,12 @@ void kill_actors(const strike& x) {
     record(whole_cluster, "  " + chosen.part().ShortDebugString());
     expect_killed_actors(x.victim.name());
     auto asked_at = now();
+    auto hits_executor = chosen.part().path(0) == "worker";
+    // The next executor may start a command before the reply arrives.
+    if (hits_executor)
+      note_lost_executor(x, asked_at);
     x.all.ask(chosen);
-    if (chosen.part().path(0) == "worker")
+    if (hits_executor)
       note_lost_executor(x, asked_at);
     sleep_for(x.length / 3);
   }

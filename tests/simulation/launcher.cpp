@@ -117,7 +117,8 @@ void launcher::start(const proto::StartCommand& x) {
   added->code = std::make_unique<program>(book_, owner_.name, x, report);
   added->record.set_id(x.id());
   added->record.set_note(x.note());
-  check_gpus(added->code->user());
+  check_capacity(added->code->user());
+  check_overlap(*added->code);
   auto& started = *added->record.mutable_started();
   started.set_id(x.id());
   started.set_pid(INT32_MAX); // No real process has it.
@@ -130,16 +131,38 @@ void launcher::start(const proto::StartCommand& x) {
   spawn(owner_, [this, added] { run(*added); });
 }
 
-void launcher::check_gpus(const user_record& user) const {
+void launcher::check_capacity(const user_record& user) const {
+  uint32_t slots = 0;
   std::map<std::string, uint32_t> used;
   for (auto& [id, x] : commands_) {
     proto::AttemptNote note;
     if (x->record.has_exited() || !note.ParseFromString(x->record.note()))
       continue;
+    // A command that cannot be adopted has no note, and ends with its executor.
+    if (!x->code->entry().has_lost_executor)
+      slots += std::max<uint32_t>(note.spec().weight(), 1);
     auto part = note.spec().exec().resources().milli_gpus();
     for (auto& name : note.devices())
       require((used[name] += part > 0 ? part : 1'000) <= 1'000, 28, user.number,
               "GPU " + name + " of " + owner_.name + " is overbooked");
+  }
+  require(slots <= slots_of_worker, 28, user.number,
+          "the slots of " + owner_.name + " are overbooked");
+}
+
+void launcher::check_overlap(const program& added) const {
+  auto& next = added.entry();
+  auto held_up_until = std::max(node_->frozen_until, node_->disk_stalled_until);
+  for (auto& x : added.user().executions) {
+    if (&x == &next || x.task != next.task || x.node != next.node)
+      continue;
+    // A worker abandons a command whose stop is overdue.
+    auto may_be_abandoned = x.has_lost_executor || x.started_at < held_up_until;
+    require(x.attempt != next.attempt
+              && (x.ended_at != never || may_be_abandoned),
+            31, added.user().number,
+            fmt::format("process {} starts beside process {}, or repeats it",
+                        next.number, x.number));
   }
 }
 

@@ -10,6 +10,8 @@
 
 namespace coppice::sim {
 
+inline constexpr uint32_t slots_of_worker = 4;
+
 /// Speaks the launcher's protocol with a node, and runs each command as a
 /// `program`. Like the real launcher, it outlives the node.
 class launcher {
@@ -55,7 +57,11 @@ private:
 
   void adopt(command& x);
 
-  void check_gpus(const user_record& user) const;
+  /// Checks the slots and GPUs of all running commands.
+  void check_capacity(const user_record& user) const;
+
+  /// Checks that the task of a new command does not run here already.
+  void check_overlap(const program& added) const;
 
   void list();
 

@@ -43,6 +43,9 @@ struct execution {
   uint32_t attempt = 0;
   std::string node;
 
+  /// The file that exists while the worker wants a checkpoint.
+  std::filesystem::path request_file;
+
   /// For a gang, *task* is the same on all ranks.
   uint32_t rank = 0;
 

@@ -57,8 +57,11 @@ void machine::shut_down() {
   auto& stopping = *node_;
   stopping.has_sigterm = true;
   notify(&stopping);
-  if (stopping.is_alive && !wait(this, now() + config_.keeper.stop_timeout))
-    power_off();
+  if (!stopping.is_alive || wait(this, now() + config_.keeper.stop_timeout))
+    return;
+  require(now() < book_.calm_since || !config_.node.roles.worker, 19,
+          whole_cluster, name() + " does not shut down in time");
+  power_off();
 }
 
 void machine::run_node() {

@@ -6,6 +6,7 @@
 #include "files/folder_snapshot.hpp"
 #include "runtime/os/files.hpp"
 #include "runtime/os/wall_clock.hpp"
+#include "runtime/worker/checkpoint_transfer.hpp"
 #include "tests/planning/pipelines/pipeline_files.hpp"
 #include "tests/simulation/gang_rules.hpp"
 #include "tests/simulation/memory.hpp"
@@ -71,6 +72,8 @@ program::program(ledger& book, const std::string& node,
   entry_.task = variable("COPPICE_TASK_ID");
   entry_.attempt = number_in(variable("COPPICE_ATTEMPT"));
   entry_.node = node;
+  entry_.request_file
+    = variable(attempt_folder_variable) + "/checkpoint-wanted";
   entry_.version = std::max({plan_.version, number_in(variable("VERSION")),
                              number_in_file(folder_ / "version")});
   entry_.limits = user_.limits;
@@ -191,6 +194,8 @@ std::optional<int> program::work() {
     std::filesystem::rename(folder_ / "todo", folder_ / "begun", ignored);
   if (plan_.has(stops_politely) && !plan_.has(ignores_stop))
     entry_.saveable_step = steps_done_;
+  if (plan_.has(saves_once) && steps_done_ == 1)
+    save();
   if (steps_done_ % 5 == 0) {
     if (plan_.has(saves_when_asked) && !plan_.has(botches_first_save)
         && !resumes_from_files())
@@ -200,9 +205,7 @@ std::optional<int> program::work() {
     update.mutable_progress()->set_changed_ms(wall_clock_ms());
     if (!plan_.has(reports_no_progress))
       report_(update);
-    auto is_asked = plan_.has(saves_when_asked)
-                    && std::filesystem::exists(variable(attempt_folder_variable)
-                                               + "/checkpoint-wanted");
+    auto is_asked = plan_.has(saves_when_asked) && exists(entry_.request_file);
     if (is_asked && !std::exchange(was_asked_, true)
         && plan_.has(botches_first_save))
       announce("missing");
@@ -281,6 +284,9 @@ void program::save() {
   if (entry_.rank == 0 || !is_in_folder)
     write_dated(file,
                 std::to_string(steps_done_) + describe_shards(user_, entry_));
+  if (plan_.has(program_plan::saves_once))
+    write_dated(file, std::string(3 * checkpoint_chunk_bytes, ' '),
+                std::ios::app);
   if (!has_restart_files)
     announce(file);
 }

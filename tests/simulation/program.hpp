@@ -51,6 +51,8 @@ struct program_plan {
     leaks = 65536,
     /// In each step, a rank writes `shards/RANK`, and the same text to `own`.
     writes_shards = 131072,
+    /// After its first step, it saves a checkpoint that takes several commits.
+    saves_once = 262144,
   };
 
   static constexpr int broken_node_code = 2;

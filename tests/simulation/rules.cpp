@@ -144,6 +144,22 @@ void check_drop(const user_record& user, const proto::Task& task,
                       x.number, x.node));
 }
 
+/// A failed command may have left its restart files in any state.
+void check_failed_files(const user_record& user, const proto::Task& task,
+                        const execution& x) {
+  if (!x.has_own_failure || user.has_intervened || task.has_gang()
+      || attempt_of(task, x).reason() != proto::ATTEMPT_FAILED)
+    return;
+  for (auto& y : task.attempts()) {
+    require(y.continues() != x.attempt, 33, user.number,
+            fmt::format("attempt {} has taken over the files of process {}",
+                        y.number(), x.number));
+    if (y.number() == x.attempt + 1 && y.node() == x.node
+        && task.spec().exec().files().resume_size() > 0)
+      cover("case: retry beside the files of a failure");
+  }
+}
+
 /// Checks that *task* has started only after a success of the command *id*.
 void check_order(const ledger& book, const user_record& user,
                  const proto::Task& task, const std::string& id) {
@@ -243,6 +259,7 @@ void check_tasks(const ledger& book, const user_record& user,
         check_success_counts(user, task, x);
         check_version(user, x, x.attempt);
         check_drop(user, task, x);
+        check_failed_files(user, task, x);
       }
     for (auto& id :
          user.spec.has_flow() && task.run_if() == proto::ALL_SUCCEEDED

@@ -7,6 +7,7 @@
 #include "runtime/files/manifest.hpp"
 #include "runtime/invariant.hpp"
 #include "runtime/request/request_rules.hpp"
+#include "tests/simulation/drain_rules.hpp"
 #include "tests/simulation/drills.hpp"
 #include "tests/simulation/faults.hpp"
 #include "tests/simulation/gang_rules.hpp"
@@ -266,6 +267,8 @@ void run_scenario(const std::filesystem::path& folder) {
     if (user.trigger)
       check_trigger_runs(target, user, deadline);
   await_all_well(target, now() + 20s);
+  if (auto i = last_user + 1; current_seed() % 4 == 0)
+    check_waiting_drain(target, target.book.users[i] = {i});
   if (auto i = last_user + 1; current_seed() % 4 == 1)
     check_typo_quarantines_nobody(target, target.book.users[i] = {i});
   // The number of a user decides where its commands write their checkpoints.
