@@ -33,7 +33,7 @@ result<> make_home(const std::filesystem::path& dir) {
   COPPICE_TRY(make_folders(dir.parent_path()));
   if (::mkdir(dir.c_str(), 0700) != 0 && errno != EEXIST)
     return file_refusal(dir, "cannot be created", errno);
-  struct stat file_info {};
+  struct stat file_info{};
   // `worker.user` must be able to pass through it.
   if (::lstat(dir.c_str(), &file_info) != 0 || !S_ISDIR(file_info.st_mode)
       || file_info.st_uid != ::geteuid() || ::chmod(dir.c_str(), 0711) != 0)

@@ -142,7 +142,7 @@ private:
   /// Gives files created by root to the owner of the enclosing folder: the user
   /// of a service, who must be able to write there.
   void give_away() {
-    struct stat around {};
+    struct stat around{};
     auto& dir = config_.data.dir;
     if (::geteuid() != 0 || ::stat((dir / "..").c_str(), &around) != 0
         || around.st_uid == 0)

@@ -101,9 +101,8 @@ void judge_sizes(double days, uint64_t leaks, uint64_t seed) {
   std::printf("memory, files: curves of what a process has\n");
   totals all;
   for (auto shape : all_shapes)
-    judge_healthy(to_string(shape), days, seed, all, [&](uint64_t i) {
-      return find_growth({shape, i}, life);
-    });
+    judge_healthy(to_string(shape), days, seed, all,
+                  [&](uint64_t i) { return find_growth({shape, i}, life); });
   for (auto shape : all_shapes)
     for (auto hours : {2.0, 4.0, 8.0, 24.0, 96.0, 24.0 * 30})
       judge_leaks(to_string(shape), hours, leaks, seed, all,
@@ -113,10 +112,9 @@ void judge_sizes(double days, uint64_t leaks, uint64_t seed) {
   show(all);
   // Separate: while it fills, chance decides, which would distort the total.
   totals apart;
-  judge_healthy(to_string(curve_shape::settling), days, seed, apart,
-                [&](uint64_t i) {
-                  return find_growth({curve_shape::settling, i}, life);
-                });
+  judge_healthy(
+    to_string(curve_shape::settling), days, seed, apart,
+    [&](uint64_t i) { return find_growth({curve_shape::settling, i}, life); });
   std::printf("\n");
 }
 
@@ -124,9 +122,8 @@ void judge_latency(double days, uint64_t leaks, uint64_t seed) {
   std::printf("latency: curves of how long answers take\n");
   totals all;
   for (auto shape : all_latency_shapes)
-    judge_healthy(to_string(shape), days, seed, all, [&](uint64_t i) {
-      return find_slowing({shape, i}, life);
-    });
+    judge_healthy(to_string(shape), days, seed, all,
+                  [&](uint64_t i) { return find_slowing({shape, i}, life); });
   for (auto shape : all_latency_shapes)
     for (auto hours : {4.0, 8.0, 24.0, 96.0, 24.0 * 30})
       judge_leaks(to_string(shape), hours, leaks, seed, all,

@@ -132,8 +132,7 @@ cost run_flows(bench_cluster& cluster, int flows) {
     *definitions.emplace_back()
        .mutable_change_flows()
        ->mutable_change()
-       ->add_put()
-      = std::move(flow);
+       ->add_put() = std::move(flow);
   }
   ask_all(cluster.c(), std::move(definitions));
   return measure(cluster, count_jobs(flows),

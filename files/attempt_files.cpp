@@ -153,8 +153,7 @@ std::vector<scanned_file> without_largest(std::vector<scanned_file> xs,
   uint64_t bytes = 0;
   std::erase_if(xs,
                 [&](auto& x) { return (bytes += x.entry.size()) > max_bytes; });
-  std::ranges::sort(
-    xs, {}, [](auto& x) -> auto& { return x.entry.path(); });
+  std::ranges::sort(xs, {}, [](auto& x) -> auto& { return x.entry.path(); });
   return xs;
 }
 
@@ -172,10 +171,11 @@ result<> store_what_fits(const file_access& how, const attempt_context& at,
     return whole ? result<>{ok()} : whole.error();
   auto store = object_writer::open(how);
   auto rest
-    = store ? store_and_attach(
-        how, at, without_largest(xs, store.value().limits().max_tree_bytes()),
-        false)
-            : store.error();
+    = store
+        ? store_and_attach(
+            how, at,
+            without_largest(xs, store.value().limits().max_tree_bytes()), false)
+        : store.error();
   return !rest && may_pass(rest.error()) ? rest.error() : whole.error();
 }
 

@@ -131,7 +131,7 @@ result<std::string> chunk_cutter::read(byte_range x) {
 }
 
 result<> chunk_cutter::check_unchanged(byte_range chunk) const {
-  struct stat info {};
+  struct stat info{};
   if (::fstat(fd_.get(), &info) != 0)
     return changed_error();
   if (file().stamp.matches(info))

@@ -76,7 +76,7 @@ copy_scanned(const scanned_file& x, const std::filesystem::path& to,
   if (!in)
     return errno == ENOENT ? changed : failure();
   auto is_unchanged = [&] {
-    struct stat info {};
+    struct stat info{};
     return ::fstat(in.get(), &info) == 0
            && (x.stamp.matches(info) || x.has_grown_to(stamp_of(info)));
   };

@@ -98,14 +98,12 @@ public:
       folders_.pop_back();
       COPPICE_TRY(add_contents(next));
     }
-    auto path = [](auto& x) -> auto& {
-      return x.entry.path();
-    };
+    auto path = [](auto& x) -> auto& { return x.entry.path(); };
     // Sort pointers, because moving an entry costs much more.
     auto order = found_ | std::views::transform([](auto& x) { return &x; })
                  | std::ranges::to<std::vector>();
-    std::ranges::stable_sort(
-      order, {}, [&](auto* x) -> auto& { return path(*x); });
+    std::ranges::stable_sort(order, {},
+                             [&](auto* x) -> auto& { return path(*x); });
     out_.files.reserve(order.size());
     for (auto* x : order)
       out_.files.push_back(std::move(*x));
@@ -175,7 +173,7 @@ private:
             "a pattern to folders only in .coppiceignore");
       return ok();
     }
-    struct stat info {};
+    struct stat info{};
     if (::fstatat(dir, path, &info, follows ? 0 : AT_SYMLINK_NOFOLLOW) != 0)
       return follows && x.is_match && (errno == ENOENT || errno == ELOOP)
                ? leave_out(x, std::strerror(errno))

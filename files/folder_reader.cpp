@@ -61,7 +61,7 @@ std::optional<proto::FileEntry> entry_of(const struct stat& info) {
 }
 
 std::optional<proto::FileEntry> entry_at(int dir, const std::string& name) {
-  struct stat info {};
+  struct stat info{};
   if (::fstatat(dir, name.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
     return std::nullopt;
   auto out = entry_of(info);
@@ -115,7 +115,7 @@ result<proto::FolderReply> list_entries(unique_fd fd,
 
 result<proto::FolderReply> read_data(const unique_fd& fd, uid_t owner,
                                      std::string_view path, uint64_t offset) {
-  struct stat info {};
+  struct stat info{};
   if (!fd || ::fstat(fd.get(), &info) != 0)
     return cannot_read_entry(path, std::strerror(errno));
   if (!S_ISREG(info.st_mode))
@@ -147,7 +147,7 @@ result<proto::FolderReply> read_folder(const std::filesystem::path& folder,
     return error{ec::invalid_argument,
                  in_quotes(x.path()) + " is not a path inside the folder"};
   unique_fd top{::open(folder.c_str(), O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-  struct stat info {};
+  struct stat info{};
   if (!top || ::fstat(top.get(), &info) != 0)
     return cannot_read_entry("", std::strerror(errno));
   // A command with `--folder` has no such subfolder.

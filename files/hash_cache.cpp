@@ -50,7 +50,7 @@ bool has_reliable_times(const std::filesystem::path& file) {
   // ext4, XFS, Btrfs, ZFS, F2FS and overlayfs.
   constexpr std::array<uint32_t, 6> types{0xEF53,     0x58465342, 0x9123683E,
                                           0x2FC12FC1, 0xF2F52010, 0x794C7630};
-  struct statfs info {};
+  struct statfs info{};
   return ::statfs(file.c_str(), &info) == 0
          && std::ranges::contains(types, static_cast<uint32_t>(info.f_type));
 }

@@ -37,7 +37,7 @@ std::string read_internal_file(const std::filesystem::path& path,
   constexpr off_t max_bytes = off_t{1} << 30;
   const unique_fd file{
     ::open(path.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-  struct stat info {};
+  struct stat info{};
   if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)
       || (owner && info.st_uid != *owner) || info.st_size > max_bytes)
     return {};

@@ -70,7 +70,7 @@ std::optional<fetch_record> find_fetch_record(const std::filesystem::path& file,
 
 bool local_edits::make_way(const entry_place& at,
                            const std::string& path) const {
-  struct stat file {};
+  struct stat file{};
   if (::fstatat(at.dir, at.name.c_str(), &file, AT_SYMLINK_NOFOLLOW) != 0)
     return errno == ENOENT;
   // No file can replace a folder.
@@ -103,7 +103,7 @@ bool local_edits::has_changed(const entry_place& at, const std::string& path,
       sent && sent->kind() == proto::FileEntry::FILE
       && sent->written_ns() != stamp.written_ns)
     return true;
-  struct stat draft {};
+  struct stat draft{};
   if (!local_submit_ms
       || ::fstatat(at.dir, at.draft.c_str(), &draft, AT_SYMLINK_NOFOLLOW) != 0)
     return true;

@@ -50,7 +50,7 @@ result<> placed_inputs::record(const attempt_context& at,
   auto now_ms = wall_clock_ms();
   int64_t latest_ms = overlaid.empty() ? 0 : now_ms;
   auto add = [&](const std::string& path) {
-    struct stat info {};
+    struct stat info{};
     if (overlaid.contains(path)
         || ::fstatat(top.get(), path.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0)
       return;

@@ -218,7 +218,7 @@ uint64_t digest_restart_files(const scanned_files& xs) {
       continue;
     auto& entry = x.entry;
     auto version = entry.size() == 0 ? 0
-                   : is_of_content   ? hash_content(x)
+                   : is_of_content ? hash_content(x)
                                    : static_cast<uint64_t>(entry.written_ns());
     out = stable_hash(std::to_string(out) + ' ' + std::to_string(entry.size())
                       + ' ' + std::to_string(version) + ' ' + entry.path()

@@ -258,7 +258,7 @@ resume_files::changes_of(const scanned_file& x) const {
   auto* old = saved_.find(x.entry.path());
   // Ranks are merged by the ids of their chunks, which patches would set apart.
   return old && old->changes ? std::make_shared<file_changes>(
-           size, old->entry, *old->changes, !at_.rank)
+                                 size, old->entry, *old->changes, !at_.rank)
                              : std::make_shared<file_changes>(size);
 }
 
@@ -286,7 +286,7 @@ resume_files::locate(const folder_snapshot& snapshot,
     if (has_copy)
       x.from = copies / std::to_string(i);
     // The upload verifies this stamp, so it cannot be led to another's file.
-    struct stat info {};
+    struct stat info{};
     if (::stat(x.from.c_str(), &info) != 0
         || (at_.owner && info.st_uid != at_.owner->user
             && !(has_copy && copies == own_copies_))

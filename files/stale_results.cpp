@@ -67,7 +67,7 @@ result<> remove_stale_file(target_folder& from, const proto::FileEntry& x,
                            bool is_replaced, stale_results& out) {
   auto dir = from.enter(parent_in_tree(x.path()));
   auto name = name_in_tree(x.path());
-  struct stat file {};
+  struct stat file{};
   auto has = [&](const std::string& y) {
     return ::fstatat(dir.value(), y.c_str(), &file, AT_SYMLINK_NOFOLLOW) == 0;
   };

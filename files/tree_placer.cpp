@@ -33,7 +33,7 @@ size_t count_kept_chunks(int dir, const std::string& name,
                          std::span<const file_chunk> chunks, bool is_draft) {
   unique_fd file{::openat(dir, name.c_str(),
                           O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
-  struct stat info {};
+  struct stat info{};
   // Do not reuse a file with hard links, which may be outside the folder.
   if (!file || ::fstat(file.get(), &info) != 0 || !S_ISREG(info.st_mode)
       || info.st_nlink != 1)

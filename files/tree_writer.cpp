@@ -60,8 +60,8 @@ result<file_order> upload_order(const std::vector<scanned_file>& xs,
     batch = hasher.next();
   if (!batch)
     return batch.error();
-  std::ranges::sort(
-    small, {}, [&](size_t i) -> auto& { return entries[i].chunks(0); });
+  std::ranges::sort(small, {},
+                    [&](size_t i) -> auto& { return entries[i].chunks(0); });
   for (auto i : small)
     entries[i].clear_chunks();
   small.insert(small.end(), others.begin(), others.end());

@@ -37,8 +37,7 @@ public:
     for (const auto& trigger : x.put_triggers())
       *changed_[{definition_kind::trigger, trigger.name()}]
          .emplace()
-         .mutable_trigger()
-        = trigger;
+         .mutable_trigger() = trigger;
     for (const auto& name : x.remove())
       changed_[{definition_kind::flow, name}].reset();
     for (const auto& name : x.remove_triggers())

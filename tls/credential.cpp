@@ -32,7 +32,7 @@ std::filesystem::path folder_of(const std::filesystem::path& file) {
 /// When running as root, gives *x* to the owner of its parent folder, who is
 /// the node's user.
 bool hand_to_owner(const std::filesystem::path& x) {
-  struct stat folder {};
+  struct stat folder{};
   return ::geteuid() != 0 || ::stat(folder_of(x).c_str(), &folder) != 0
          || folder.st_uid == 0
          || ::lchown(x.c_str(), folder.st_uid, folder.st_gid) == 0;
@@ -54,9 +54,8 @@ std::string grant_of(const credential& x) {
 }
 
 result<credential> parse_credential(std::string_view text) {
-  auto refuse = [](const char* why) {
-    return error{ec::invalid_argument, why};
-  };
+  auto refuse
+    = [](const char* why) { return error{ec::invalid_argument, why}; };
   auto secrets = read_private_keys(text);
   auto found = read_certificates(text);
   if (secrets.empty())
@@ -79,7 +78,7 @@ result<credential> parse_credential(std::string_view text) {
 }
 
 result<credential> load_credential(const std::filesystem::path& file) {
-  struct stat info {};
+  struct stat info{};
   if (::stat(file.c_str(), &info) != 0 || ::access(file.c_str(), R_OK) != 0)
     return file_error("cannot read the credential", file);
   if (!S_ISREG(info.st_mode) || info.st_size > max_credential_bytes)

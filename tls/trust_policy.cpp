@@ -61,9 +61,8 @@ result<trust_change> plan_revocation(const trust_view& view,
 /// Plans the start or the end of a CA rotation.
 result<trust_change> plan_succession(const trust_view& view,
                                      const proto::TrustRequest& x) {
-  auto refuse = [](std::string why) {
-    return error{ec::conflict, std::move(why)};
-  };
+  auto refuse
+    = [](std::string why) { return error{ec::conflict, std::move(why)}; };
   if (!view.own)
     return refuse("the leading manager has no credential");
   auto& own = *view.own;

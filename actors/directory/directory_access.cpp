@@ -208,8 +208,8 @@ void directory_state::check_objects(const proto::PersonRow& caller,
       auto okay = item.has_error()
                     ? to_error(item.error())
                     : check_task_access(
-                      caller, xs.tasks_are, item.task(),
-                      person_named_by(author_for(item.task().owner())));
+                        caller, xs.tasks_are, item.task(),
+                        person_named_by(author_for(item.task().owner())));
       if (!okay)
         return reply_with_refusal(f, okay.error());
     }

@@ -71,7 +71,7 @@ void directory_state::route(proto::Request& x, const reply_handler& f) {
       if (x.has_stop_node())
         return stop_node(x, f);
       return x.has_change_flows() || x.has_service() ? change_definitions(x, f)
-             : x.products().with_held()              ? list_holdings(x, f)
+             : x.products().with_held() ? list_holdings(x, f)
                                         : ask(cluster_group, std::move(x), f);
     case request_scope::files:
       return ask_files(x, f);

@@ -142,9 +142,9 @@ void group_state::begin_to_lead() {
     // Needs a thread of its own: while it is blocked, nodes look silent to it.
     lead.centre = options.threads
                     ? self->spawn<caf::detached + caf::monitored>(
-                      information_centre, options.observe, store, replicator)
+                        information_centre, options.observe, store, replicator)
                     : self->spawn<caf::monitored>(
-                      information_centre, options.observe, store, replicator);
+                        information_centre, options.observe, store, replicator);
     lead.placer
       = self->spawn<caf::monitored>(service_placer, options.place, store,
                                     replicator, api_actor{contacts.directory});

@@ -626,9 +626,10 @@ private:
   std::shared_ptr<disk_watch> disk_ = std::make_shared<disk_watch>();
 
   manager_chunks_ptr chunks_
-    = config_.node.roles.manager ? std::make_shared<manager_chunks>(
-        config_.data.dir, config_.storage.reserve_bytes)
-                                 : nullptr;
+    = config_.node.roles.manager
+        ? std::make_shared<manager_chunks>(config_.data.dir,
+                                           config_.storage.reserve_bytes)
+        : nullptr;
 
   std::shared_ptr<stray_watch> strays_ = std::make_shared<stray_watch>();
 

@@ -19,14 +19,12 @@ public:
   virtual ~node_network() = default;
 
   /// Publishes *whom* at `node.listen`.
-  virtual void
-  listen(caf::strong_actor_ptr whom, std::set<std::string> interface)
-    = 0;
+  virtual void listen(caf::strong_actor_ptr whom,
+                      std::set<std::string> interface) = 0;
 
   /// See `net::spawn_middleman`.
   virtual caf::io::middleman_actor
-  make_dialler(std::chrono::milliseconds deadline)
-    = 0;
+  make_dialler(std::chrono::milliseconds deadline) = 0;
 
   virtual net::node_prober make_prober() = 0;
 };

@@ -61,7 +61,7 @@ result<std::string> pin_digest(const file_access& how, const instance_key& key,
 
 /// Returns when a file last changed in any way; zeros if it is a folder.
 std::pair<int64_t, int64_t> last_change_of(const fs::path& file) {
-  struct stat x {};
+  struct stat x{};
   if (::lstat(file.c_str(), &x) != 0 || S_ISDIR(x.st_mode))
     return {};
   return {x.st_ctim.tv_sec, x.st_ctim.tv_nsec};

@@ -54,7 +54,7 @@ struct open_log {
   /// @returns Whether the file was opened. If not, `errno` says why.
   bool open(const std::filesystem::path& file) {
     fd = unique_fd{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
-    struct stat info {};
+    struct stat info{};
     if (!fd || ::fstat(fd.get(), &info) != 0)
       return false;
     inode = info.st_ino;

@@ -76,7 +76,7 @@ uint32_t latest_log(const fs::path& folder) {
 /// Returns when *file* was modified, Unix time in milliseconds; 0 if it does
 /// not exist.
 int64_t changed_ms(const fs::path& file) {
-  struct stat facts {};
+  struct stat facts{};
   if (::stat(file.c_str(), &facts) != 0)
     return 0;
   return int64_t{facts.st_mtim.tv_sec} * 1'000
@@ -103,7 +103,7 @@ kept_log describe(const attempt_key& key, const fs::path& file,
                   bool has_index) {
   // Counts the folder, too: otherwise empty output would cost nothing.
   constexpr uint64_t folder_bytes = 4'096;
-  struct stat facts {};
+  struct stat facts{};
   // Counts blocks, because parts that were cut out take no space.
   auto blocks = ::stat(file.c_str(), &facts) == 0 ? facts.st_blocks : 0;
   return {key, folder_bytes + static_cast<uint64_t>(blocks) * 512,
@@ -230,7 +230,7 @@ proto::Reply executor_files_state::read(const read_log& x) const {
   auto good = read_log_part(fd, kept.from, limit, *out.mutable_data());
   if (auto masks = masks_for_log(paths.secrets, paths.log_file(key)))
     masks->mask(*out.mutable_data(), fd, kept.from);
-  struct stat facts {};
+  struct stat facts{};
   if (::fstat(fd, &facts) == 0)
     out.set_size(static_cast<uint64_t>(facts.st_size));
   ::close(fd);

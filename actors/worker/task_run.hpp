@@ -46,8 +46,7 @@ public:
   /// Asks the attempt to save a checkpoint soon; it may ignore that.
   /// @param may_wait_until See `request_checkpoint`.
   virtual void
-  ask_for_checkpoint(std::chrono::steady_clock::time_point may_wait_until)
-    = 0;
+  ask_for_checkpoint(std::chrono::steady_clock::time_point may_wait_until) = 0;
 
   /// See `worker_actions::order_rank`.
   virtual void order_rank(const proto::RankOrder&) {}

@@ -34,7 +34,7 @@ deferred_ctrl_c::deferred_ctrl_c(const char* notice) {
   // Shells start background commands with SIGINT ignored; keep it ignored.
   if (previous_action_.sa_handler == SIG_IGN)
     return;
-  struct sigaction once {};
+  struct sigaction once{};
   once.sa_handler = note_ctrl_c;
   once.sa_flags = static_cast<int>(SA_RESTART | SA_RESETHAND);
   sigaction(SIGINT, &once, nullptr);

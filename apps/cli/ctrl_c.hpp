@@ -26,7 +26,7 @@ public:
   static bool was_pressed();
 
 private:
-  struct sigaction previous_action_ {};
+  struct sigaction previous_action_{};
 };
 
 } // namespace coppice

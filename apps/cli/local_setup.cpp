@@ -58,7 +58,7 @@ result<std::string> read_local_setup(const proto::Environment& x,
     okay = project
              ? check_uv_project(text.value(), project.value())
              : usage_error(
-               "setup: uv.lock needs a readable pyproject.toml beside it");
+                 "setup: uv.lock needs a readable pyproject.toml beside it");
   }
   return okay ? text : okay.error();
 }

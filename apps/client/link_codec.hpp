@@ -38,8 +38,8 @@ public:
   /// Takes bytes from the node, and appends the complete answers to *out*.
   /// @returns An error if the connection is of no further use. The answers that
   ///          came before the error are valid.
-  virtual result<>
-  receive(std::string_view bytes, time now, std::vector<answer>& out) = 0;
+  virtual result<> receive(std::string_view bytes, time now,
+                           std::vector<answer>& out) = 0;
 
   /// Returns the bytes to write next, and forgets them.
   virtual std::string take_output(time now) = 0;

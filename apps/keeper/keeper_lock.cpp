@@ -92,8 +92,8 @@ bool is_data_folder_in_use(const std::filesystem::path& dir) {
 }
 
 bool is_locked_by(const std::filesystem::path& dir, int lock) {
-  struct stat here {};
-  struct stat held {};
+  struct stat here{};
+  struct stat held{};
   // A file that cannot be examined is not considered gone.
   if (::stat((dir / lock_file_name).c_str(), &here) != 0)
     return errno != ENOENT && errno != ENOTDIR;

@@ -11,7 +11,7 @@ namespace coppice {
 namespace {
 
 bool is_ignored(int number) {
-  struct sigaction now {};
+  struct sigaction now{};
   return sigaction(number, nullptr, &now) == 0 && now.sa_handler == SIG_IGN;
 }
 

@@ -176,7 +176,7 @@ variable_map variables_for(const proto::StartCommand& x, int pipe,
     out.erase("PWD");
   for (auto& entry : x.environment())
     out[entry.name()] = entry.value();
-  struct stat file_info {};
+  struct stat file_info{};
   fstat(pipe, &file_info);
   out["COPPICE_PROGRESS_FD"]
     = texts.emplace_back(std::to_string(progress_descriptor));

@@ -30,7 +30,7 @@ bool is_xattr_set(const std::filesystem::path& group, const char* attribute) {
 }
 
 bool is_owned_by_this_user(const std::filesystem::path& group) {
-  struct stat file_info {};
+  struct stat file_info{};
   return stat(group.c_str(), &file_info) == 0 && file_info.st_uid == geteuid();
 }
 

@@ -100,7 +100,7 @@ void log_pump::forget(uint64_t id) {
 }
 
 uint64_t log_pump::merged_size(const line& x) {
-  struct stat info {};
+  struct stat info{};
   if (!x.index)
     fstat(x.file.get(), &info);
   return static_cast<uint64_t>(info.st_size);

@@ -81,13 +81,13 @@ survivors kill_descendants() {
 }
 
 std::optional<file_id> file_of(pid_t pid, int fd) {
-  struct stat facts {};
+  struct stat facts{};
   auto link = proc_folder(pid) + "/fd/" + std::to_string(fd);
   return stat(link.c_str(), &facts) == 0 ? to_file_id(facts) : std::nullopt;
 }
 
 std::optional<file_id> file_of(int fd) {
-  struct stat facts {};
+  struct stat facts{};
   return fstat(fd, &facts) == 0 ? to_file_id(facts) : std::nullopt;
 }
 

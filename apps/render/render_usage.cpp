@@ -31,7 +31,7 @@ std::string plot_line(const proto::UsageSeries& x, double top,
   std::string out;
   for (auto peak : peaks)
     out += ramp[top > 0 ? static_cast<size_t>(
-                  std::lround(peak / top * (ramp.size() - 1)))
+                            std::lround(peak / top * (ramp.size() - 1)))
                         : 0];
   return out;
 }

@@ -43,7 +43,7 @@ bool is_valid_stage_path(text x) {
 
 bool has_progress_pipe() {
   auto* inode = std::strrchr(env_variable("COPPICE_PROGRESS_PIPE").data(), ':');
-  struct stat file_info {};
+  struct stat file_info{};
   return inode && env_variable("COPPICE_PROGRESS_FD") == "3"
          && ::fstat(progress_descriptor, &file_info) == 0
          && S_ISFIFO(file_info.st_mode)

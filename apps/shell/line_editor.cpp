@@ -101,7 +101,7 @@ line_editor::line_editor(std::string history, completer x)
   complete_with = std::move(x);
   std::setlocale(LC_CTYPE, "C.UTF-8");
   interrupts = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-  struct sigaction stop {};
+  struct sigaction stop{};
   stop.sa_handler = on_interrupt;
   stop.sa_flags = SA_RESTART;
   sigaction(SIGINT, &stop, nullptr);

@@ -112,8 +112,7 @@ result<> requeue_job(session& self, const job_record& job) {
     (*change.mutable_change()
         ->mutable_values()
         ->mutable_exec()
-        ->mutable_env())[requeue_variable]
-      = std::to_string(job.attempt);
+        ->mutable_env())[requeue_variable] = std::to_string(job.attempt);
   }
   // If a job requeues itself, create the marker file first, because its script
   // may end or be stopped at any time.

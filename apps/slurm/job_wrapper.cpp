@@ -253,7 +253,7 @@ private:
   /// Copies the end of the job's error file to the task's log, so that `coppice
   /// task` and the dashboard can show why the job failed.
   void log_end_of_output() const {
-    struct stat file {};
+    struct stat file{};
     if (stat(error_path_.c_str(), &file) != 0 || !S_ISREG(file.st_mode))
       return;
     auto opened = open_input(error_path_);

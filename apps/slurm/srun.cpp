@@ -259,9 +259,8 @@ command_result srun(session& self, const parsed_options& command_line) {
     part.step = step;
   if (parts[0].ranks != std::vector{own_rank()})
     return run_parts(options, plan, parts);
-  return run_local_part([&] {
-    return step_runner{self, options, plan}.run(parts[0]);
-  });
+  return run_local_part(
+    [&] { return step_runner{self, options, plan}.run(parts[0]); });
 }
 
 } // namespace coppice::slurm

@@ -37,7 +37,7 @@ step_registry::open_in(const std::filesystem::path& folder) {
 
 bool step_registry::lock(int command, short type, off_t first,
                          off_t count) const {
-  struct flock range {};
+  struct flock range{};
   range.l_type = type;
   range.l_start = first;
   range.l_len = count;
@@ -102,7 +102,7 @@ uint32_t step_registry::add_step() {
 std::vector<pid_t> step_registry::running_steps() const {
   std::vector<pid_t> out;
   for (off_t i = 0, count = lseek(file_.get(), 0, SEEK_END); i < count; ++i) {
-    struct flock range {};
+    struct flock range{};
     range.l_type = F_WRLCK;
     range.l_start = step_locks_offset + i;
     range.l_len = 1;

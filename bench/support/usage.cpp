@@ -143,7 +143,7 @@ environment_use use_of(const std::filesystem::path& dir) {
   MDB_stat stat{};
   check(mdb_env_stat(raw_env, &stat), dir);
   environment_use out;
-  struct stat file {};
+  struct stat file{};
   if (::stat((dir / "data.mdb").c_str(), &file) == 0)
     out.file_bytes = static_cast<uint64_t>(file.st_blocks) * 512;
   out.used_bytes

@@ -28,7 +28,7 @@ constexpr size_t max_asked = 1'000;
 
 bool is_tmpfs(const std::filesystem::path& dir) {
   constexpr long tmpfs_magic = 0x01021994;
-  struct statfs info {};
+  struct statfs info{};
   return ::statfs(dir.c_str(), &info) == 0 && info.f_type == tmpfs_magic;
 }
 

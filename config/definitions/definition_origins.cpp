@@ -55,8 +55,7 @@ definition_origins::complete(const proto::FlowsReply& known, bool prunes,
       *(x.kind() == proto::DefinitionOrigin::FLOW ? change.add_remove()
         : x.kind() == proto::DefinitionOrigin::TRIGGER
           ? change.add_remove_triggers()
-          : change.add_remove_calendars())
-        = x.name();
+          : change.add_remove_calendars()) = x.name();
       removed.push_back(x.name() + " is removed");
     }
   }

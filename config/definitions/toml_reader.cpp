@@ -151,9 +151,7 @@ toml_reader::key_reader toml_reader::texts_by_name(text_map& out) {
 toml_reader::key_reader toml_reader::count(uint64_t least, uint64_t most,
                                            std::function<void(uint32_t)> set) {
   return parsed<uint64_t>(
-    [=](auto& x) {
-      return parse_count(x, {least, most});
-    },
+    [=](auto& x) { return parse_count(x, {least, most}); },
     [set = std::move(set)](auto x) { set(static_cast<uint32_t>(x)); });
 }
 

@@ -175,13 +175,13 @@ void add_data(std::vector<option>& xs) {
 }
 
 void add_task(std::vector<option>& xs) {
-  xs.push_back(size(
-    {"task.max_payload", "Maximum size of a task spec."}, {KiB, 16 * MiB},
-    [](auto& x) -> auto& { return x.task.max_payload_bytes; }));
-  xs.push_back(duration(
-    {"task.term_grace",
-     "Time between SIGTERM and SIGKILL for a cancelled command."},
-    {0ms, 1h}, [](auto& x) -> auto& { return x.task.term_grace; }));
+  xs.push_back(size({"task.max_payload", "Maximum size of a task spec."},
+                    {KiB, 16 * MiB},
+                    [](auto& x) -> auto& { return x.task.max_payload_bytes; }));
+  xs.push_back(
+    duration({"task.term_grace",
+              "Time between SIGTERM and SIGKILL for a cancelled command."},
+             {0ms, 1h}, [](auto& x) -> auto& { return x.task.term_grace; }));
   xs.push_back(duration(
     {"history.keep",
      "How long a task and its attempts are kept after the task "
@@ -512,14 +512,14 @@ void add_worker(std::vector<option>& xs) {
 }
 
 void add_net(std::vector<option>& xs) {
-  xs.push_back(duration(
-    {"net.heartbeat", "Interval between heartbeats from each end of a "
-                      "connection. At most half of net.timeout."},
-    {50ms, 1min}, [](auto& x) -> auto& { return x.net.heartbeat; }));
-  xs.push_back(duration(
-    {"net.timeout",
-     "How long a connection may receive nothing before it is closed."},
-    {100ms, 10min}, [](auto& x) -> auto& { return x.net.timeout; }));
+  xs.push_back(
+    duration({"net.heartbeat", "Interval between heartbeats from each end of a "
+                               "connection. At most half of net.timeout."},
+             {50ms, 1min}, [](auto& x) -> auto& { return x.net.heartbeat; }));
+  xs.push_back(
+    duration({"net.timeout",
+              "How long a connection may receive nothing before it is closed."},
+             {100ms, 10min}, [](auto& x) -> auto& { return x.net.timeout; }));
 }
 
 void add_keeper(std::vector<option>& xs) {

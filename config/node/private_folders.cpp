@@ -39,7 +39,7 @@ std::vector<std::filesystem::path> private_folders_of(const node_config& x) {
 result<> close_folders(const node_config& x) {
   result<> out = ok();
   auto restrict_to = [&](const std::filesystem::path& path, mode_t others) {
-    struct stat info {};
+    struct stat info{};
     if (::stat(path.c_str(), &info) == 0 && (info.st_mode & 077) != others
         && ::chmod(path.c_str(), (info.st_mode & 07700) | others) != 0 && out)
       out = file_refusal(path, "cannot be closed to other users", errno);

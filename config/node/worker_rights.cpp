@@ -18,7 +18,7 @@ namespace {
 /// Returns whether `close_folders` keeps *user* out of *dir*.
 bool is_closed_at_start(const node_config& x, const system_user& user,
                         const std::filesystem::path& dir) {
-  struct stat info {};
+  struct stat info{};
   return std::ranges::count(private_folders_of(x), dir) > 0
          && ::stat(dir.c_str(), &info) == 0 && info.st_uid != user.ids.uid();
 }

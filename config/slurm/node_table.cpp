@@ -208,7 +208,7 @@ result<listing_layout> node_layout(const parsed_options& options,
                               empty_node_fields);
   auto partition = std::to_string(partition_width) + 'P';
   auto format = options.has("list-reasons") ? "%20E %9u %19H %N"
-                : options.has("Node")       ? '%' + std::to_string(name_width)
+                : options.has("Node") ? '%' + std::to_string(name_width)
                                           + "N %.6D %." + partition + " %6t"
                 : options.has("summarize")
                   ? '%' + partition + " %.5a %.10l %.16F %N"

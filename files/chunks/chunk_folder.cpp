@@ -229,7 +229,7 @@ result<std::string> chunk_folder::read(const proto::FileObject& x,
 }
 
 bool chunk_folder::has(const proto::FileObject& x) {
-  struct stat info {};
+  struct stat info{};
   return ::stat(path_of(x).c_str(), &info) == 0 && info.st_size == x.size()
          && !findings_.with(
            [&](auto& found) { return found.damaged.contains(chunk_name(x)); });

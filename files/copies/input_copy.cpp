@@ -36,7 +36,7 @@ struct stat_cursor {
     if (!above.empty() && above != folder)
       dir = unique_fd{
         ::openat(top, (folder = above).c_str(), O_PATH | O_CLOEXEC)};
-    struct stat out {};
+    struct stat out{};
     ::fstatat(above.empty() ? top : dir.get(), path.c_str() + above.size(),
               &out, AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH);
     return out;
@@ -61,7 +61,7 @@ ssize_t attributes_of(target_folder& in, const std::string& path) {
 /// returns that clock; 0 on error.
 int64_t await_tick(int fd, int64_t time, std::chrono::nanoseconds timeout) {
   for (auto end = std::chrono::steady_clock::now() + timeout;;) {
-    struct stat info {};
+    struct stat info{};
     if (::futimens(fd, nullptr) != 0 || ::fstat(fd, &info) != 0)
       return 0;
     if (ctime_of(info) > time || std::chrono::steady_clock::now() >= end)
@@ -191,8 +191,8 @@ bool ctime_tracks_all_writes(const std::filesystem::path& dir) {
   // Network file systems, whose timestamps may be stale, do not support
   // O_TMPFILE.
   unique_fd file{::open(dir.c_str(), O_TMPFILE | O_RDWR | O_CLOEXEC, 0600)};
-  struct stat before {};
-  struct stat after {};
+  struct stat before{};
+  struct stat after{};
   if (::write(file.get(), "0", 1) != 1 || ::fstat(file.get(), &before) != 0)
     return false;
   await_tick(clock.get(), ctime_of(before), std::chrono::milliseconds{20});

@@ -53,7 +53,7 @@ private:
   struct placed {
     /// Null for a parent folder that is not itself in the manifest.
     const proto::FileEntry* entry = nullptr;
-    struct stat info {};
+    struct stat info{};
     /// For a folder: size of the names of its extended attributes, such as
     /// ACLs.
     ssize_t attributes = 0;

@@ -177,7 +177,7 @@ obtain_copy(const file_access& how, const attempt_context& at,
 /// Returns whether *path* exists and, if *x* is a file, has its size and
 /// modification time.
 bool is_placed(const proto::FileEntry& x, const fs::path& path) {
-  struct stat info {};
+  struct stat info{};
   if (::lstat(path.c_str(), &info) != 0)
     return false;
   return x.kind() != proto::FileEntry::FILE

@@ -91,7 +91,7 @@ void spare_inputs::take_back(const std::filesystem::path& path, bool is_free) {
     return;
   auto& x = found.mapped();
   x.path = dir_ / std::to_string(++last_number_);
-  struct stat info {};
+  struct stat info{};
   // The command may have put a link in its place.
   if (is_free && x.idle_since && ::lstat(path.c_str(), &info) == 0
       && S_ISDIR(info.st_mode) && ::rename(path.c_str(), x.path.c_str()) == 0) {

@@ -55,7 +55,7 @@ bool has_users(const fs::path& home) {
 
 /// Adding or removing a user's link updates the modification time of `users`.
 int64_t last_use_ms(const fs::path& home) {
-  struct stat info {};
+  struct stat info{};
   return ::stat((home / "users").c_str(), &info) == 0
            ? stamp_of(info).written_ns / 1'000'000
            : 0;

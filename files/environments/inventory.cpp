@@ -82,7 +82,7 @@ result<bool> has_whole_inventory(const fs::path& folder) {
     rest.remove_prefix(sizeof(known_ns));
     auto path = take_until('\0', rest);
     auto names = take_until('\0', rest);
-    struct stat info {};
+    struct stat info{};
     if (::fstatat(top.get(), path.data(), &info, 0) != 0)
       return false;
     auto ns = stamp_of(info, true).changed_ns;

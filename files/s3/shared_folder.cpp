@@ -69,7 +69,7 @@ result<> make_durable_folder(const fs::path& dir) {
 /// Returns the user as whom this node must write in *dir*, so that the other
 /// nodes can read the files: its owner, if this node runs as root.
 std::optional<system_user> find_writer(const fs::path& dir) {
-  struct stat info {};
+  struct stat info{};
   if (::geteuid() != 0 || ::stat(dir.c_str(), &info) != 0 || info.st_uid == 0)
     return std::nullopt;
   system_user out;
@@ -99,7 +99,7 @@ result<> put_key(const call& x, const fs::path& path) {
 
 result<> read_file_for_call(call& x, const fs::path& path) {
   unique_fd file{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
-  struct stat info {};
+  struct stat info{};
   if (!file || ::fstat(file.get(), &info) != 0) {
     x.is_missing = errno == ENOENT;
     return x.is_missing ? check_home(x.bucket)

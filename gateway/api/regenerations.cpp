@@ -58,16 +58,14 @@ void add_regeneration_routes(std::vector<route>& xs) {
   };
   add("GET", "/v1/regenerations", "listRegenerations",
       {ask_regenerations, answer_regenerations})
-    .parameters
-    = {{"of"}, {"limit"}};
+    .parameters = {{"of"}, {"limit"}};
   auto& regenerate = add("POST", "/v1/regenerations", "regenerate",
                          {ask_regenerate, answer_regenerate});
   regenerate.body = body_use::required;
   regenerate.least = proto::OPERATOR;
   add("GET", "/v1/history", "getHistory",
       {ask_vital_history, answer_vital_history})
-    .parameters
-    = {{"of"}, {"vital"}, {"points"}};
+    .parameters = {{"of"}, {"vital"}, {"points"}};
 }
 
 } // namespace coppice::api

@@ -272,26 +272,21 @@ void add_task_action_routes(std::vector<route>& xs) {
   };
   add("POST", "/v1/tasks/cancel", "cancelTasks",
       question{ask_cancel_all, answer_cancel_all})
-    .body
-    = body_use::required;
+    .body = body_use::required;
   add("POST", "/v1/tasks/retry", "retryTasks",
       question{ask_retry_all, answer_retry_all})
-    .body
-    = body_use::required;
+    .body = body_use::required;
   const std::vector<parameter> filters{{"product"}, {"owner"}, {"node"},
                                        {"text"},    {"flow"},  {"asOfMs"}};
   add("POST", "/v1/tasks/cancel-waiting", "cancelWaitingTasks",
       question{ask_list_action<false>, answer_list_action})
-    .parameters
-    = filters;
+    .parameters = filters;
   add("POST", "/v1/tasks/retry-failed", "retryFailedTasks",
       question{ask_list_action<true>, answer_list_action})
-    .parameters
-    = filters;
+    .parameters = filters;
   add("POST", "/v1/tasks/{id}/cancel", "cancelTask",
       question{ask_cancel, answer_cancel})
-    .parameters
-    = {{"now"}, {"waiting"}};
+    .parameters = {{"now"}, {"waiting"}};
   auto& retry = add("POST", "/v1/tasks/{id}/retry", "retryTask",
                     question{ask_retry, answer_retry});
   retry.parameters
@@ -300,8 +295,7 @@ void add_task_action_routes(std::vector<route>& xs) {
   retry.body = body_use::optional;
   add("GET", "/v1/tasks/{id}/retry-preview", "previewRetry",
       question{ask_retry_preview, answer_retry})
-    .parameters
-    = {{"branch"}};
+    .parameters = {{"branch"}};
   auto& options = add("POST", "/v1/tasks/{id}/options", "setTaskOptions",
                       question{ask_set_options, answer_task_change});
   options.parameters = {{"retry"}, {"force"}};
@@ -316,12 +310,10 @@ void add_task_action_routes(std::vector<route>& xs) {
       question{ask_hold<true>, answer_hold});
   add("POST", "/v1/tasks/{id}/approve", "approveTask",
       question{ask_decision<proto::TaskAction::APPROVED>, answer_hold})
-    .parameters
-    = {{"reason"}};
+    .parameters = {{"reason"}};
   add("POST", "/v1/tasks/{id}/reject", "rejectTask",
       question{ask_decision<proto::TaskAction::REJECTED>, answer_hold})
-    .parameters
-    = {{"reason"}};
+    .parameters = {{"reason"}};
 }
 
 } // namespace coppice::api

@@ -217,8 +217,7 @@ void add_task_routes(std::vector<route>& xs) {
     = {{"attempt"}, {"follow"}, {"tail"}, {"node"}};
   add("GET", "/v1/tasks/{id}/progress", "watchTask", streaming{open_progress});
   add("GET", "/v1/tasks/{id}/jobs", "listJobs", question{ask_jobs, answer_list})
-    .parameters
-    = {{"state", true}, {"after"}, {"limit"}, {"stale"}};
+    .parameters = {{"state", true}, {"after"}, {"limit"}, {"stale"}};
 }
 
 } // namespace coppice::api

@@ -75,9 +75,8 @@ public:
       if (auto x = to.lock())
         x->receive(n, std::move(got));
       else
-        asio::post(core->io, [got = std::move(got)] {
-          got({{}, input::state::broken});
-        });
+        asio::post(core->io,
+                   [got = std::move(got)] { got({{}, input::state::broken}); });
     });
   }
 

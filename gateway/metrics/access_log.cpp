@@ -50,8 +50,8 @@ public:
 
 private:
   bool is_open_file_at_path() const {
-    struct stat named {};
-    struct stat opened {};
+    struct stat named{};
+    struct stat opened{};
     return fd_ && ::stat(name_.c_str(), &named) == 0
            && ::fstat(fd_.get(), &opened) == 0 && named.st_dev == opened.st_dev
            && named.st_ino == opened.st_ino;

@@ -98,9 +98,8 @@ with_run_values(const table_view& view, const change_target& x,
   if (!spec)
     return change;
   // Until the job starts, only the names of the placeholders can be checked.
-  const job_end_reader sample = [](uint32_t, bool) {
-    return job_end{proto::SUCCEEDED, "1"};
-  };
+  const job_end_reader sample
+    = [](uint32_t, bool) { return job_end{proto::SUCCEEDED, "1"}; };
   const job_maker maker{std::move(*spec), to_string(job_of(id, row)),
                         max_payload};
   auto done = maker.fill_change(

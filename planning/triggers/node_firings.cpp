@@ -147,9 +147,10 @@ void add_node_firings(const table_view& view, const proto::Trigger& x,
       show_time(zone ? zone.value() : time_zone{}, row.due_ms() / 1'000));
     *item.add_nodes() = row;
   }
-  auto workers = service_of(x).empty() ? workers_for(
-                   x, workers_in(get_list_rows(view), get_time(view).date_ms))
-                                       : std::vector<known_worker>{};
+  auto workers = service_of(x).empty()
+                   ? workers_for(x, workers_in(get_list_rows(view),
+                                               get_time(view).date_ms))
+                   : std::vector<known_worker>{};
   for (auto& [key, item] : all) {
     if (static_cast<uint32_t>(out.firings_size()) == limit)
       return;

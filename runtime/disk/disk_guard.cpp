@@ -55,9 +55,8 @@ disk_guard::find_culprit(uint64_t free_bytes, const std::vector<command>& xs) {
       set_baseline(free_bytes, xs);
     return std::nullopt;
   }
-  auto& worst = *std::ranges::max_element(xs, {}, [&](auto& x) {
-    return std::pair{by_user[x.user], growth_of(x)};
-  });
+  auto& worst = *std::ranges::max_element(
+    xs, {}, [&](auto& x) { return std::pair{by_user[x.user], growth_of(x)}; });
   return by_user[worst.user] >= much ? std::optional{worst.id} : std::nullopt;
 }
 

@@ -33,7 +33,7 @@ bool dispatcher::search(dispatching::lane_family& x) {
     = shares_.is_capped(lanes.front()->product->number)
         ? lanes.begin()
         : std::ranges::partition_point(
-          lanes, [this](auto* y) { return may_fit(*y, false); });
+            lanes, [this](auto* y) { return may_fit(*y, false); });
   auto end
     = x.refusals >= max_family_refusals
         ? end_of_certain

@@ -92,8 +92,8 @@ bool dispatcher::take_over_reservation(const queued_task& task) {
   for (auto& [number, y] : reservations_)
     if (y.what.product == task.queue->product
         && y.what.priority < task.at.priority && !y.what.is_plain()
-        && std::ranges::any_of(y.on,
-                               [&](auto* w) { return may_reserve_on(x, *w); })
+        && std::ranges::any_of(
+          y.on, [&](auto* w) { return may_reserve_on(x, *w); })
         && (x.reservation == 0 || x.reservation == number)) {
       auto after = y.on.front()->key;
       end_reservation(y);

@@ -40,8 +40,7 @@ proto::Demand dispatcher::demand(queue_reader& queue) {
       if (!x->shape->is_foreign && !x->shape->is_private_queue)
         line[{shares_.rank_of(product->number, x->shape->size),
               (*x->queues.begin())->place_of((*x->queues.begin())->after),
-              number}]
-          = x;
+              number}] = x;
   proto::Demand out;
   for (auto& x : std::exchange(clearings_, {}))
     *out.add_clearings() = std::move(x);

@@ -65,8 +65,7 @@ public:
   /// seek: the cost must not depend on how many tasks wait.
   virtual std::optional<queue_position>
   first_after(uint32_t product, uint32_t task_class,
-              const std::optional<queue_position>& after)
-    = 0;
+              const std::optional<queue_position>& after) = 0;
 
   /// Returns the number of leased tasks in a pool of *product*.
   virtual uint32_t leased_in(uint32_t product, const std::string& pool) = 0;

@@ -30,9 +30,10 @@ uint64_t free_bytes_on_managers(const store_quota& x) {
 
 uint64_t free_bytes_for_product(const store_quota& x) {
   auto& who = x.command.uploader();
-  return who.has_max_bytes() ? bytes_below_limit(
-           who.max_bytes(), x.product_bytes, who.credit_bytes())
-                             : UINT64_MAX;
+  return who.has_max_bytes()
+           ? bytes_below_limit(who.max_bytes(), x.product_bytes,
+                               who.credit_bytes())
+           : UINT64_MAX;
 }
 
 } // namespace

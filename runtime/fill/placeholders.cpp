@@ -21,9 +21,8 @@ constexpr std::string_view closing_braces = "}}";
 /// programs, such as `{{.Id}}`, do not match.
 bool is_value_name(std::string_view x) {
   // The names of columns may have letters of any alphabet.
-  auto is_of_column = [](char c) {
-    return (c & 0x80) != 0 || is_name({&c, 1}, 1);
-  };
+  auto is_of_column
+    = [](char c) { return (c & 0x80) != 0 || is_name({&c, 1}, 1); };
   // Items have no default; with one they are refused instead of staying text.
   if (x.starts_with("event.") || x.starts_with("item"))
     x = trim(x.substr(0, x.find(default_mark)), space_or_tab);

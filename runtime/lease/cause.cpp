@@ -18,8 +18,7 @@ constexpr size_t max_cause_text = 1'000;
 /// Returns *x* as one line of a bounded size.
 std::string as_sentence(const std::string& x) {
   auto out = clean_utf8(x, max_cause_text);
-  std::ranges::replace_if(
-    out, [](unsigned char c) { return c < ' '; }, ' ');
+  std::ranges::replace_if(out, [](unsigned char c) { return c < ' '; }, ' ');
   return out;
 }
 

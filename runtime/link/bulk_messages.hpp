@@ -23,9 +23,8 @@ bool is_bulk(const proto::PeerMessage& x);
 
 template <class T>
 bool is_bulk(const T&) {
-  return std::is_same_v<
-           T,
-           proto::SaveCheckpoint> || std::is_same_v<T, proto::CheckpointChunk>;
+  return std::is_same_v<T, proto::SaveCheckpoint>
+         || std::is_same_v<T, proto::CheckpointChunk>;
 }
 
 /// Whether the message that this thread has just serialised is bulk. CAF gives

@@ -165,7 +165,7 @@ bool can_enter(const system_user& user, const std::filesystem::path& dir) {
   std::error_code err;
   std::filesystem::path at;
   for (auto& step : std::filesystem::canonical(dir, err)) {
-    struct stat info {};
+    struct stat info{};
     if (::stat((at /= step).c_str(), &info) != 0)
       return false;
     auto is_member = std::ranges::count(user.ids.groups(), info.st_gid) > 0;

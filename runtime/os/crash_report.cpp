@@ -93,12 +93,12 @@ user_call::~user_call() {
 void report_crashes_to(int fd) {
   crash_fd = fd;
   reporting_process = ::getpid();
-  struct sigaction action {};
+  struct sigaction action{};
   action.sa_sigaction = on_fatal_signal;
   action.sa_flags = SA_SIGINFO | SA_ONSTACK;
   sigfillset(&action.sa_mask);
   for (auto number : {SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGTRAP}) {
-    struct sigaction before {};
+    struct sigaction before{};
     if (::sigaction(number, nullptr, &before) == 0
         && before.sa_handler == SIG_DFL)
       ::sigaction(number, &action, nullptr);

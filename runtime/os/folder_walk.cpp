@@ -47,7 +47,7 @@ void for_each_below(
   while (!open.empty()) {
     auto& [list, length] = open.back();
     auto* name = list.next();
-    struct stat info {};
+    struct stat info{};
     if (!name) {
       open.pop_back();
     } else if (::fstatat(list.fd(), name, &info, AT_SYMLINK_NOFOLLOW) == 0) {
@@ -86,7 +86,7 @@ void remove_folder(const std::filesystem::path& folder) {
 }
 
 dev_t device_of(const std::filesystem::path& path) {
-  struct stat info {};
+  struct stat info{};
   return ::stat(path.c_str(), &info) == 0 ? info.st_dev : 0;
 }
 

@@ -126,7 +126,7 @@ std::string list_nvidia_gpus() {
 void grant_gpu_access(proto::StartCommand& to,
                       const std::filesystem::path& root) {
   auto grant = [&](const std::filesystem::path& x) {
-    struct stat info {};
+    struct stat info{};
     auto name = x.filename().string();
     if ((name.starts_with("nvidia") || name.starts_with("renderD")
          || name == "kfd")

@@ -14,7 +14,7 @@ namespace coppice::log {
 
 bool goes_to_journal() {
   auto* named = std::getenv(journal_variable);
-  struct stat x {};
+  struct stat x{};
   return named != nullptr && ::fstat(STDERR_FILENO, &x) == 0
          && named == std::to_string(x.st_dev) + ':' + std::to_string(x.st_ino);
 }

@@ -62,7 +62,7 @@ output_guard::output_guard(std::filesystem::path file,
 }
 
 milliseconds output_guard::look() {
-  struct stat now {};
+  struct stat now{};
   if (::stat(file_.c_str(), &now) != 0)
     return pause_ = std::min(pause_ * 2, longest_pause);
   auto size = static_cast<uint64_t>(now.st_size);

@@ -49,7 +49,7 @@ std::vector<std::string> files_written_by(pid_t pid) {
   std::vector<std::string> result;
   for (auto& link : entries_of("/proc/" + std::to_string(pid) + "/fd")) {
     // The permissions of the link tell how the file was opened.
-    struct stat info {};
+    struct stat info{};
     std::error_code ignored;
     if (lstat(link.c_str(), &info) == 0 && (info.st_mode & S_IWUSR) != 0)
       result.push_back(std::filesystem::read_symlink(link, ignored));

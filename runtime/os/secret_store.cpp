@@ -182,7 +182,7 @@ void secret_store::mask(google::protobuf::Message& x) const {
     else
       for (auto i = 0; i < access.FieldSize(x, field); ++i)
         is_text ? access.SetRepeatedString(
-          &x, field, i, masked(access.GetRepeatedString(x, field, i)))
+                    &x, field, i, masked(access.GetRepeatedString(x, field, i)))
                 : mask(*access.MutableRepeatedMessage(&x, field, i));
   }
 }

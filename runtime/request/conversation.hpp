@@ -145,8 +145,7 @@ public:
 
   auto await_transform(proto::Request x) {
     request = std::move(x);
-    return awaiter(
-      false, [this]() -> auto& { return *reply; });
+    return awaiter(false, [this]() -> auto& { return *reply; });
   }
 
   auto await_transform(granted x) {

@@ -67,9 +67,8 @@ struct supervision_decision {
   /// Children to start after that, one after another.
   std::vector<std::string> start{};
 
-  friend bool
-  operator==(const supervision_decision&, const supervision_decision&)
-    = default;
+  friend bool operator==(const supervision_decision&,
+                         const supervision_decision&) = default;
 };
 
 /// The rules of a supervisor: what happens to its children when one ends.

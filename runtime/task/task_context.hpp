@@ -102,9 +102,8 @@ public:
   virtual void add_stage(std::string_view path, double weight = 1) = 0;
 
   /// Reports the progress of the stage at *path*, 0 to 100.
-  virtual void
-  stage(std::string_view path, double percent, std::string_view message = {})
-    = 0;
+  virtual void stage(std::string_view path, double percent,
+                     std::string_view message = {}) = 0;
 
   /// Saves *bytes* for the next attempt; returns when they are durable.
   /// @throws task_stopped if the attempt must stop.

@@ -43,8 +43,8 @@ result<> check_event_condition(const std::string& text) {
   if (asked > max_filled_bytes / 2 / max_event_data)
     return refuse("has more than 1024 placeholders");
   return asked > 0 ? ok()
-                   : result<>{
-                     refuse("does not refer to the event; use {{event.NAME}}")};
+                   : result<>{refuse(
+                       "does not refer to the event; use {{event.NAME}}")};
 }
 
 bool holds_for_event(const std::string& text, const std::string& data) {

@@ -280,9 +280,8 @@ int64_t delay_of(const proto::Trigger& x) {
 }
 
 result<> check_trigger(const proto::Trigger& x, const flow_finder& find) {
-  auto refuse = [](const std::string& what) {
-    return error{ec::invalid_argument, what};
-  };
+  auto refuse
+    = [](const std::string& what) { return error{ec::invalid_argument, what}; };
   auto slash = x.name().find('/');
   if (slash == std::string::npos || !is_name(x.name().substr(0, slash), 128)
       || !is_name(x.name().substr(slash + 1), 64))

@@ -111,9 +111,8 @@ joint_end judge(const proto::Trigger& x, size_t succeeded, size_t failed,
 }
 
 result<> check_place(const proto::Trigger& x) {
-  auto refuse = [](const std::string& what) {
-    return error{ec::invalid_argument, what};
-  };
+  auto refuse
+    = [](const std::string& what) { return error{ec::invalid_argument, what}; };
   auto& rules = x.schedule();
   auto& where = rules.where();
   if (!where.empty() && where != any_node && where != every_node

@@ -42,9 +42,10 @@ void attempt_runner::report_rank(worker_step& step, worker_attempt& x) {
   if (!x.rank)
     return;
   auto evicted
-    = x.is_later_rank() ? x.evictions.due_when_named().value_or(
-        x.evictions.due_when_durable().value_or(proto::REASON_UNSPECIFIED))
-                        : proto::REASON_UNSPECIFIED;
+    = x.is_later_rank()
+        ? x.evictions.due_when_named().value_or(
+            x.evictions.due_when_durable().value_or(proto::REASON_UNSPECIFIED))
+        : proto::REASON_UNSPECIFIED;
   auto& report = x.rank->report;
   if (report.evicted() == evicted && report.is_stopping() == x.stop.has_value())
     return;

@@ -233,7 +233,7 @@ result<backup_file> backup_file::open(const fs::path& file) {
   if (!x.fd_)
     return unreadable(file,
                       "cannot be opened: " + std::string{std::strerror(errno)});
-  struct stat info {};
+  struct stat info{};
   if (::fstat(x.fd_.get(), &info) != 0)
     return unreadable(file,
                       "cannot be read: " + std::string{std::strerror(errno)});

@@ -40,8 +40,8 @@ error exists_already(const fs::path& file) {
 /// Returns whether *file* still names the file behind *fd*: an earlier writer
 /// may just have renamed it.
 bool is_named(int fd, const fs::path& file) {
-  struct stat open {};
-  struct stat named {};
+  struct stat open{};
+  struct stat named{};
   return ::fstat(fd, &open) == 0 && ::stat(file.c_str(), &named) == 0
          && open.st_dev == named.st_dev && open.st_ino == named.st_ino;
 }

@@ -25,8 +25,8 @@ public:
   /// @param group Position of the group in `group_names`.
   /// @returns `storage_failure` if a disk fails; `corrupt_store` if the source
   ///          cannot be read.
-  virtual result<> extract(size_t group,
-                           const std::filesystem::path& to) const = 0;
+  virtual result<> extract(size_t group, const std::filesystem::path& to) const
+    = 0;
 
   /// Brings extracted tables up to the last state that the source knows.
   virtual result<> complete(size_t, tables&) const {

@@ -166,8 +166,8 @@ consensus_engine::consensus_engine(const engine_options& x) : id_(x.id) {
 
 consensus_engine::consensus_engine(consensus_engine&&) noexcept = default;
 
-consensus_engine&
-consensus_engine::operator=(consensus_engine&&) noexcept = default;
+consensus_engine& consensus_engine::operator=(consensus_engine&&) noexcept
+  = default;
 
 consensus_engine::~consensus_engine() = default;
 

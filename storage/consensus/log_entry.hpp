@@ -87,9 +87,8 @@ struct configuration_record {
   uint64_t index = 0; ///< 0 if there is none.
   std::string data;   ///< Encoded by the consensus engine.
 
-  friend bool
-  operator==(const configuration_record&, const configuration_record&)
-    = default;
+  friend bool operator==(const configuration_record&,
+                         const configuration_record&) = default;
 };
 
 /// What precedes the first entry of a trimmed log.

@@ -104,8 +104,8 @@ public:
   /// Reads entries in [*from*, *to*), as many as fit in *max_bytes* of data,
   /// but at least one.
   /// @returns `ec::corrupt_store` if one of them is missing.
-  virtual result<std::vector<log_entry>>
-  read(uint64_t from, uint64_t to, size_t max_bytes) = 0;
+  virtual result<std::vector<log_entry>> read(uint64_t from, uint64_t to,
+                                              size_t max_bytes) = 0;
 
   /// Returns the index after the base, whether or not it has an entry.
   virtual uint64_t first_index() const = 0;

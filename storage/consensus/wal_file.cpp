@@ -204,7 +204,7 @@ void wal_file::restart(uint64_t salt) {
 }
 
 std::optional<error> wal_file::loss() const {
-  struct stat x {};
+  struct stat x{};
   if (::fstat(fd_.get(), &x) != 0)
     return std::nullopt;
   auto header = read_part(fd_.get(), 0, wal_header_bytes, path_);

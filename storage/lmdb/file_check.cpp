@@ -219,7 +219,7 @@ result<file_findings> check_folder(const std::filesystem::path& dir,
                                    const check_step& step) {
   auto name = dir / lmdb_file_name;
   unique_fd fd{::open(name.c_str(), O_RDONLY | O_CLOEXEC)};
-  struct stat info {};
+  struct stat info{};
   if (fd ? ::fstat(fd.get(), &info) != 0 : errno != ENOENT)
     return file_refusal(name, "cannot be opened", errno);
   if (info.st_size == 0)

@@ -23,7 +23,7 @@ namespace coppice {
 namespace {
 
 struct stat stat_of_file(int fd) {
-  struct stat out {};
+  struct stat out{};
   out.st_nlink = 1;
   ::fstat(fd, &out);
   return out;

@@ -198,8 +198,7 @@ void attach_part(context ctx, const task_id& id, const proto::TaskRow& row,
     auto is_running = command.part().ending() == proto::RankPart::RUNNING;
     *(!command.is_checkpoint() ? files.mutable_outputs_part()
       : is_running             ? files.mutable_running_part()
-                               : files.mutable_last_part())
-      = command.part();
+                               : files.mutable_last_part()) = command.part();
   });
   auto gang_id = gang_of(id, row);
   auto gang = load_task(ctx, gang_id).value_or(proto::TaskRow{});

@@ -59,7 +59,7 @@ result<tables_copy> tables_copy::make(tables& db, const fs::path& dir,
   if (!file)
     return file.as_failure();
   auto& fd = file.value();
-  struct stat info {};
+  struct stat info{};
   if (::fstat(fd.get(), &info) != 0)
     return file_refusal(dir, "cannot store a copy of the tables", errno);
   return tables_copy{std::move(fd), draw_number(),

@@ -23,7 +23,7 @@ inline manager_finder::behavior_type fake_finder(manager_finder::pointer,
                                                  const managers_ptr& xs) {
   return {
     [xs, turn = size_t{0}](caf::connect_atom, const std::string&) mutable
-    -> caf::result<directory_actor> {
+      -> caf::result<directory_actor> {
       if (xs->empty())
         return caf::make_error(caf::sec::cannot_connect_to_node);
       return (*xs)[turn++ % xs->size()];

@@ -46,7 +46,7 @@ struct hash_fixture {
   }
 
   static int64_t changed_ns(const fs::path& file) {
-    struct stat info {};
+    struct stat info{};
     ::stat(file.c_str(), &info);
     return stamp_of(info, true).changed_ns;
   }

@@ -196,9 +196,10 @@ CAF_TEST(outputs can be removed once the task has ended) {
   unwrap(store_output("out"));
   auto id = to_string(at.key.task);
   auto remove = [&](const proto::Request& x) -> result<proto::Reply> {
-    return x.has_remove_outputs() ? reply_for_files(
-             shard.run(unwrap(command_for_files(x, policy))), policy)
-                                  : answer(x);
+    return x.has_remove_outputs()
+             ? reply_for_files(shard.run(unwrap(command_for_files(x, policy))),
+                               policy)
+             : answer(x);
   };
   proto::Request early;
   early.mutable_remove_outputs()->set_id(id);

@@ -23,7 +23,7 @@ struct fixture {
                          const std::string& text = "result") const {
     fs::create_directories((top / path).parent_path());
     std::ofstream{top / path} << text;
-    struct stat info {};
+    struct stat info{};
     CAF_REQUIRE_EQUAL(::stat((top / path).c_str(), &info), 0);
     proto::FileEntry out;
     out.set_kind(proto::FileEntry::FILE);

@@ -295,9 +295,8 @@ CAF_TEST(only a transient error fails a whole batch) {
     unwrap(store_manifest(access(), {})));
   work_keys keys{job, {}};
   std::vector<proto::PieceTurn> turns(1);
-  auto working = std::exchange(before, [](auto&) -> result<> {
-    return error{ec::unreachable, "away"};
-  });
+  auto working = std::exchange(
+    before, [](auto&) -> result<> { return error{ec::unreachable, "away"}; });
   CAF_CHECK(!keys.fill(access(), turns));
   before = working;
   unwrap(keys.fill(access(), turns));

@@ -248,9 +248,8 @@ CAF_TEST(a change is refused if one of its events has overtaken it) {
   proto::Command command;
   auto& x = *command.mutable_definition();
   x.add_pause("p/t");
-  auto handover = f.cluster.read([&](auto& view) {
-    return event_handover{view, x};
-  });
+  auto handover
+    = f.cluster.read([&](auto& view) { return event_handover{view, x}; });
   handover.guard(x, f.leader.events().handled());
   f.emit("other");
   CAF_CHECK(!f.cluster.run(command).definition().has_error());

@@ -80,8 +80,7 @@ struct cause_fixture : run_fixture {
     for (submission after;;) {
       auto page = aut.read([&](const table_view& view) {
         proto::ListReply x;
-        list_newest_tasks(
-          view, what, after, oldest, [](auto&, auto&) {}, x);
+        list_newest_tasks(view, what, after, oldest, [](auto&, auto&) {}, x);
         return x;
       });
       for (auto& x : page.tasks())

@@ -85,9 +85,8 @@ CAF_TEST(ranks speak for their nodes only if their whole gang succeeds) {
     launch();
     auto gang = test::machine::key(id);
     auto results = [&] {
-      return aut.read([&](auto& x) {
-        return results_of_gang(x, {gang, 1}, {});
-      });
+      return aut.read(
+        [&](auto& x) { return results_of_gang(x, {gang, 1}, {}); });
     };
     CAF_CHECK(aut.read([&](auto& view) {
       return comparable_attempts(view, gang, "n2", 0, {}).empty();

@@ -50,7 +50,7 @@ std::optional<uint64_t> disk_usage(const fs::path& dir) {
   std::error_code err;
   fs::recursive_directory_iterator i{dir, err};
   for (; !err && i != fs::recursive_directory_iterator{}; i.increment(err)) {
-    struct stat facts {};
+    struct stat facts{};
     if (::lstat(i->path().c_str(), &facts) == 0 && S_ISREG(facts.st_mode))
       bytes += static_cast<uint64_t>(facts.st_blocks) * 512;
   }

@@ -177,13 +177,11 @@ CAF_TEST(a gauge and an orphan and a hang each get an instance regenerated) {
   CAF_CHECK(is_regenerated_after("/orphan", "of 100 MiB"));
   CAF_CHECK(is_regenerated_after("/hang", "it has not answered for"));
   get("/crash");
-  CAF_CHECK(eventually([&] {
-    return prints({"service", "list"}, "4 (1 failed)");
-  }));
+  CAF_CHECK(
+    eventually([&] { return prints({"service", "list"}, "4 (1 failed)"); }));
   CAF_CHECK(prints({"events"}, "service web/0 failed on node"));
-  CAF_CHECK(eventually([&] {
-    return prints({"service", "logs", "web"}, "the reason of");
-  }));
+  CAF_CHECK(eventually(
+    [&] { return prints({"service", "logs", "web"}, "the reason of"); }));
   CAF_MESSAGE("after one failure, it stays with its files");
   CAF_CHECK(eventually([&] { return get().status == 200; }));
   CAF_CHECK(!prints({"events"}, "moves from"));
@@ -199,9 +197,8 @@ CAF_TEST(a daemon without a port is stopped and started) {
   CAF_CHECK(prints({"status"}, "service web is stopped"));
   CAF_CHECK_EQUAL(wait_for("restart"), 4);
   CAF_CHECK_EQUAL(wait_for("start"), 0);
-  CAF_CHECK(eventually([&] {
-    return prints({"service", "logs", "web"}, " | begins\nweb/1@");
-  }));
+  CAF_CHECK(eventually(
+    [&] { return prints({"service", "logs", "web"}, " | begins\nweb/1@"); }));
   CAF_CHECK(eventually([&] {
     return coppice({"service", "logs", "web/1"}).out == "begins\nbegins\n";
   }));

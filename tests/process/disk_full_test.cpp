@@ -247,9 +247,8 @@ CAF_TEST(below the reserve new work is refused and all else goes on) {
   CAF_CHECK_EQUAL(ended.state(), proto::SUCCEEDED);
   CAF_CHECK_EQUAL(coppice({"run", "--", "true"}).code, 4);
   disk.make_room();
-  CAF_CHECK(eventually([&] {
-    return coppice({"run", "--", "true"}).code == 0;
-  }));
+  CAF_CHECK(
+    eventually([&] { return coppice({"run", "--", "true"}).code == 0; }));
   CAF_CHECK(node->node_pid() == pid);
 }
 

@@ -23,7 +23,7 @@ struct fixture : real_cluster {
   /// Uses a short log, so that a manager that misses a little needs the tables.
   fixture()
     : real_cluster(
-      std::map<std::string, std::string>{{"raft.trailing_entries", "16"}}) {}
+        std::map<std::string, std::string>{{"raft.trailing_entries", "16"}}) {}
 
   void begin() {
     start();

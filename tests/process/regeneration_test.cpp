@@ -146,9 +146,8 @@ struct fixture {
   void apply(const std::string& section) {
     auto file = folder.path() / "service.conf";
     std::ofstream{file} << section;
-    CAF_REQUIRE(eventually([&] {
-      return coppice({"service", "apply", file.string()}).code == 0;
-    }));
+    CAF_REQUIRE(eventually(
+      [&] { return coppice({"service", "apply", file.string()}).code == 0; }));
   }
 
   void await_counter() const {

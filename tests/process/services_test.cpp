@@ -130,9 +130,8 @@ CAF_TEST(a native service keeps its state when it moves and when it dies) {
   auto before = owner();
   CAF_CHECK(!before.empty());
   // The other worker may not have joined yet.
-  CAF_REQUIRE(eventually([&] {
-    return coppice({"service", "move", "counter"}).code == 0;
-  }));
+  CAF_REQUIRE(eventually(
+    [&] { return coppice({"service", "move", "counter"}).code == 0; }));
   // Requests are held while no node has the service, not refused.
   CAF_CHECK(eventually([&] {
     CAF_CHECK_EQUAL(ask("GET", "/s/counter/").body, "10\n");

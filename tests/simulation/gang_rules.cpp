@@ -20,13 +20,13 @@ bool is_same_attempt(const execution& x, const execution& y) {
 
 /// Returns 0 if the file does not exist.
 ino_t inode_of(const std::filesystem::path& file) {
-  struct stat out {};
+  struct stat out{};
   return ::stat(file.c_str(), &out) == 0 ? out.st_ino : 0;
 }
 
 /// Returns 0 if the file does not exist.
 size_t size_of_file(const std::filesystem::path& file) {
-  struct stat out {};
+  struct stat out{};
   return ::stat(file.c_str(), &out) == 0 ? static_cast<size_t>(out.st_size) : 0;
 }
 

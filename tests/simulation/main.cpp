@@ -31,7 +31,7 @@ namespace fs = std::filesystem;
 constexpr unsigned max_real_seconds = test::is_sanitized ? 800 : 300;
 
 fs::path make_folder() {
-  struct statfs memory {};
+  struct statfs memory{};
   auto has_memory = ::statfs("/dev/shm", &memory) == 0
                     && memory.f_bavail * memory.f_bsize >= 1 << 30;
   std::string path = (has_memory ? "/dev/shm" : fs::temp_directory_path())

@@ -309,8 +309,7 @@ void task_generator::add_dependency(proto::TaskSpec& out) {
   out.set_product(other.spec.product());
   *(percent(40)   ? out.add_after()
     : percent(50) ? out.add_after_any()
-                  : out.add_after_failure())
-    = other.id;
+                  : out.add_after_failure()) = other.id;
 }
 
 google::protobuf::Duration to_proto(duration x) {

@@ -186,8 +186,7 @@ private:
     change.add_options("env");
     (*change.mutable_values()
         ->mutable_exec()
-        ->mutable_env())[background_variable]
-      = "stop";
+        ->mutable_env())[background_variable] = "stop";
     self_.has_intervened = true;
     run_again(request);
   }

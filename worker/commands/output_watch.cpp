@@ -23,7 +23,7 @@ constexpr std::chrono::seconds slow_output_report_interval{5};
 constexpr uint32_t reports_before_slowdown = 60;
 
 uint64_t size_of_output(const std::filesystem::path& file) {
-  struct stat info {};
+  struct stat info{};
   return ::stat(file.c_str(), &info) == 0 ? static_cast<uint64_t>(info.st_size)
                                           : 0;
 }
@@ -47,7 +47,7 @@ std::optional<proto::OutputEnd> output_watch::news(time_point now) {
 }
 
 int64_t output_watch::written_ms() const {
-  struct stat info {};
+  struct stat info{};
   ::stat(file_.c_str(), &info);
   return info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000;
 }

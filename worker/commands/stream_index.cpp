@@ -81,7 +81,7 @@ void add_streams(const std::filesystem::path& index, bool may_grow,
   // The log has only the node's notes until the command starts.
   if (!file)
     return out.set_is_incomplete(errno != ENOENT);
-  struct stat info {};
+  struct stat info{};
   ::fstat(file.get(), &info);
   auto size = info.st_size;
   // The command may have started since the caller looked.

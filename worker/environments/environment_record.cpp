@@ -30,7 +30,7 @@ std::string interpreter_stamp(const std::filesystem::path& folder) {
     return {};
   std::error_code err;
   auto python = std::filesystem::canonical(folder / "bin/python", err);
-  struct stat info {};
+  struct stat info{};
   if (err || ::stat(python.c_str(), &info) != 0)
     return "missing";
   return python.string() + ' ' + std::to_string(info.st_size) + ' '

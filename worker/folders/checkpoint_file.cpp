@@ -21,7 +21,7 @@ namespace fs = std::filesystem;
 namespace {
 
 bool has_changed_since(const fs::path& file, int64_t at_ms) {
-  struct stat info {};
+  struct stat info{};
   return ::stat(file.c_str(), &info) == 0
          && info.st_mtim.tv_sec * 1'000 + info.st_mtim.tv_nsec / 1'000'000
               > at_ms;
@@ -86,7 +86,7 @@ void add_working_folder(const checkpoint_files& xs, const fs::path& path,
 } // namespace
 
 bool is_large_checkpoint(const fs::path& path) {
-  struct stat info {};
+  struct stat info{};
   return ::stat(path.c_str(), &info) == 0
          && (S_ISDIR(info.st_mode)
              || static_cast<uint64_t>(info.st_size) > max_checkpoint_bytes);

@@ -65,7 +65,7 @@ kept_folders::kept_folders(fs::path shelf) : root_(std::move(shelf)) {
 
 void kept_folders::refresh() {
   auto modified_ms = [](const fs::path& x) -> int64_t {
-    struct stat info {};
+    struct stat info{};
     return ::lstat(x.c_str(), &info) == 0
              ? stamp_of(info).written_ns / 1'000'000
              : 0;
@@ -126,7 +126,7 @@ void kept_folders::enter(const attempt_key& key) {
   // A gang takes over the folders of all ranks or none, so an empty one counts.
   std::error_code ignored;
   has_work |= record && fs::exists(path_of(key) / began_entry, ignored);
-  struct stat info {};
+  struct stat info{};
   if (!has_work || ::lstat(path_of(key).c_str(), &info) != 0)
     return remove_folder(path_of(key));
   out.ended_ms = stamp_of(info).written_ns / 1'000'000;

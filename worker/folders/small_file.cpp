@@ -30,7 +30,7 @@ result<std::string> read_small_file(const std::filesystem::path& path,
   // Non-blocking, in case it is a pipe.
   unique_fd fd{
     ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)};
-  struct stat facts {};
+  struct stat facts{};
   if (!fd || ::fstat(fd.get(), &facts) != 0)
     return failure("read", path);
   if (!S_ISREG(facts.st_mode))

@@ -67,7 +67,7 @@ private:
 bool is_reusable(const std::string& path) {
   const unique_fd folder{
     ::open(path.c_str(), O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)};
-  struct stat x {};
+  struct stat x{};
   if (!folder || ::fstat(folder.get(), &x) != 0 || x.st_mode != (S_IFDIR | 0700)
       || x.st_uid != ::geteuid())
     return false;

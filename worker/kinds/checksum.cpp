@@ -94,7 +94,7 @@ private:
   // -- beginning --------------------------------------------------------------
 
   checksum_list open_list() {
-    struct stat facts {};
+    struct stat facts{};
     auto& folder = payload_.folder();
     if (!context_.spec().has_checksum() || folder.empty() || folder[0] != '/')
       throw task_failure("bad_folder", "the folder is not an absolute path");
@@ -140,7 +140,7 @@ private:
   std::optional<std::string> sum_of(const std::string& path) {
     unique_fd fd{
       ::open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK)};
-    struct stat facts {};
+    struct stat facts{};
     if (!fd || ::fstat(fd.get(), &facts) != 0 || !S_ISREG(facts.st_mode))
       return std::nullopt;
     uint64_t read_bytes = 0;

@@ -42,7 +42,7 @@ void find_in(const std::string& folder, const std::string& output,
   fs::directory_iterator i{folder, err};
   while (!err && i != fs::directory_iterator{}) {
     auto path = i->path().string();
-    struct stat facts {};
+    struct stat facts{};
     // What vanishes in the meantime does not count as skipped.
     if (!is_list(path, output) && ::lstat(path.c_str(), &facts) == 0) {
       if (S_ISDIR(facts.st_mode))

@@ -373,7 +373,7 @@ result<proto::StartCommand>
 prepare_side_command(const run_start& x, const command_settings& settings,
                      const command_identity& who,
                      const proto::ExecOrder& order) {
-  struct stat info {};
+  struct stat info{};
   auto& user = who.rights.user;
   auto out
     = command_for(x, settings,

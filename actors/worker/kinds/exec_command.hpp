@@ -22,7 +22,7 @@ struct rank_address {
   std::string host = "127.0.0.1";
 
   /// The network interface that has this address; empty if none has.
-  std::string interface {};
+  std::string interface{};
 
   bool is_loopback = true;
 

@@ -103,9 +103,9 @@ void exec_host_state::perform(exec_attempt& x, command_actions::launch&) {
       && (x.resume || !x.start.checkpoints.empty()))
     note_in_log(x, "warning: it runs under another path, because processes of "
                    "an earlier attempt could not be ended");
-  auto command = x.rights ? prepare_command(
-                   x.start, options.commands,
-                   {x.rights.value(), x.token, x.steps.record().saves_folder()})
+  auto command = x.rights ? prepare_command(x.start, options.commands,
+                                            {x.rights.value(), x.token,
+                                             x.steps.record().saves_folder()})
                           : x.rights.error();
   x.placed_bytes += x.start.checkpoint ? x.start.checkpoint->size() : 0;
   x.start.checkpoint.reset();

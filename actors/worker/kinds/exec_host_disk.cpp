@@ -24,7 +24,7 @@ namespace {
 /// Returns the usage of the disk of *folder*; unlimited free space if it cannot
 /// be queried.
 disk_usage usage_of_disk(const std::filesystem::path& folder) {
-  struct statvfs x {};
+  struct statvfs x{};
   if (::statvfs(folder.c_str(), &x) != 0 || x.f_blocks == 0)
     return {0, UINT64_MAX};
   return {uint64_t{x.f_blocks} * x.f_frsize, uint64_t{x.f_bavail} * x.f_frsize,

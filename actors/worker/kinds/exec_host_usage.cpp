@@ -74,10 +74,11 @@ result<session_target> session_target_for(const exec_attempt& x,
   if (start.spec->exec().has_runs_in() && start.environment.empty())
     return error{ec::conflict, "the command was started by an older version of "
                                "Coppice, which did not record its environment"};
-  out.side = COPPICE_TRY(
-    x.rights ? prepare_side_command(
-      start, settings, {x.rights.value(), x.token}, request.attach().exec())
-             : x.rights.error());
+  out.side
+    = COPPICE_TRY(x.rights ? prepare_side_command(start, settings,
+                                                  {x.rights.value(), x.token},
+                                                  request.attach().exec())
+                           : x.rights.error());
   return out;
 }
 

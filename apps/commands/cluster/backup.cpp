@@ -65,8 +65,8 @@ result<> check_replaced_backup(const std::string& file,
   auto found = std::ranges::find(groups, cluster_group);
   auto id = found == groups.end()
               ? ""
-              : cluster_id_in(
-                old.value().check(static_cast<size_t>(found - groups.begin())));
+              : cluster_id_in(old.value().check(
+                  static_cast<size_t>(found - groups.begin())));
   if (id.empty() || id == cluster_id_in(own.scan(own.groups.size() - 1, {})))
     return ok();
   return error{ec::conflict,

@@ -237,9 +237,8 @@ result<action> prepare_backfill(const arguments& args) {
   options.json = args.has("json");
   if (options.cancel && options.again)
     return usage_error("--cancel and --again contradict each other");
-  return action{[options](context& ctx) {
-    return backfill{ctx, options}.run();
-  }};
+  return action{
+    [options](context& ctx) { return backfill{ctx, options}.run(); }};
 }
 
 } // namespace coppice

@@ -178,7 +178,7 @@ exit_code fetch_results(context& ctx, const proto::Task& run,
   file_transfer transfer{ctx, ""};
   auto files = list_results(transfer.access(), totals);
   auto stale = files ? remove_stale_results(
-                 folder, run.spec().flow().flow().name(), files.value())
+                         folder, run.spec().flow().flow().name(), files.value())
                      : files.error();
   if (!stale)
     return transfer.fail(stale.error());

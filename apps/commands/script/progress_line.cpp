@@ -43,7 +43,7 @@ result<int> descriptor() {
 }
 
 bool is_pipe(int fd, std::string_view inode) {
-  struct stat facts {};
+  struct stat facts{};
   return fstat(fd, &facts) == 0 && S_ISFIFO(facts.st_mode)
          && std::to_string(facts.st_ino) == inode;
 }

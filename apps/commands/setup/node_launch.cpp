@@ -64,7 +64,7 @@ exit_code await_manager(context& ctx, const std::string& name) {
 /// Returns whether the service has yet to start as root, which `worker.user`
 /// needs and a reload cannot do. systemd then gives its state folder to root.
 bool must_become_root(const node_site& site, const node_config& x) {
-  struct stat info {};
+  struct stat info{};
   return site.is_service && !x.worker.user.empty()
          && (::stat(site.data.parent_path().c_str(), &info) != 0
              || info.st_uid != 0);

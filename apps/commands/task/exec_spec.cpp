@@ -127,7 +127,7 @@ result<> check_combination(const proto::TaskSpec& spec) {
   if (auto* option = find_unmet_requirement(spec))
     return option->key == "memory_max" && has_option(spec, "ram")
              ? usage_error(
-               "--memory-max is for --memory; did you mean --ram-max?")
+                 "--memory-max is for --memory; did you mean --ram-max?")
              : missing_option_error(*option);
   auto& asked = spec.exec().resources();
   if (asked.ram_max_bytes() > 0 && asked.ram_max_bytes() < asked.ram_bytes())

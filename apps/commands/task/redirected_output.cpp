@@ -13,7 +13,7 @@ namespace coppice {
 namespace {
 
 struct stat status_of_stream(int fd) {
-  struct stat out {};
+  struct stat out{};
   ::fstat(fd, &out);
   return out;
 }

@@ -49,9 +49,10 @@ bool is_unconfirmed_growth(const proto::Vital& x) {
 int64_t hang_ms(const proto::RegenerationRow& x) {
   constexpr double max_hang_s = 24 * seconds_per_hour;
   auto* silence = find_vital(x.evidence(), silence_vital);
-  return silence && silence->limit() > 0 ? static_cast<int64_t>(
-           1'000 * std::min(silence->limit(), max_hang_s))
-                                         : 0;
+  return silence && silence->limit() > 0
+           ? static_cast<int64_t>(1'000
+                                  * std::min(silence->limit(), max_hang_s))
+           : 0;
 }
 
 } // namespace

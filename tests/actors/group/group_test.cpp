@@ -145,7 +145,7 @@ CAF_TEST(a former child that ends by itself takes nobody along) {
   CAF_CHECK(!has_ended());
 }
 
-CAF_TEST(a group ends if former children do not ) {
+CAF_TEST(a group ends if former children do not) {
   self->send(shard, lead_change{newest.term, 0, false});
   consume_messages();
   // The time limit passes before the group learns that they ended.

@@ -231,7 +231,7 @@ CAF_TEST(a daemon without a port is ready while it runs) {
     CAF_CHECK(x.name() != "PORT");
 }
 
-CAF_TEST(streams must end after the drain and other requests need not ) {
+CAF_TEST(streams must end after the drain and other requests need not) {
   start();
   make_healthy();
   auto here = services->find(second).value();

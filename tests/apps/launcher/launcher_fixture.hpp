@@ -32,9 +32,8 @@ struct launcher_fixture {
   launcher_fixture() {
     auto theirs = open_pair(socket, SOCK_STREAM);
     auto their_line = open_pair(keeper_line, SOCK_SEQPACKET);
-    launcher.emplace([&] {
-      return run_launcher({theirs.get(), their_line.get()});
-    });
+    launcher.emplace(
+      [&] { return run_launcher({theirs.get(), their_line.get()}); });
   }
 
   ~launcher_fixture() {

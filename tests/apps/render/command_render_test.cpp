@@ -395,7 +395,7 @@ CAF_TEST(services are a table and what is wrong stands below it) {
 CAF_TEST(the tree says which part of which shard has ended last) {
   proto::TreeReply x;
   x.set_node("m1");
-  auto part = [](proto::TreePart & above, const char* name) -> auto& {
+  auto part = [](proto::TreePart& above, const char* name) -> auto& {
     auto& row = *above.add_parts();
     row.set_name(name);
     row.set_state(proto::TreePart::RUNNING);

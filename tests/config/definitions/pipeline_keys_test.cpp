@@ -54,9 +54,8 @@ proto::TaskSpec make_job(const std::string& text, uint32_t place,
   size_t work = 0;
   job_maker maker{start_flow(parse_flow(text), {}, {}, {}).value(), "1.1.1",
                   1'000'000};
-  return *maker
-            .make(
-              place, [&](uint32_t, bool) { return earlier; }, work)
+  return *maker.make(
+                 place, [&](uint32_t, bool) { return earlier; }, work)
             .value();
 }
 

@@ -77,7 +77,7 @@ CAF_TEST(the data folder may be a link to a mount point) {
   CAF_CHECK(!fs::exists(at("node.work")));
 }
 
-CAF_TEST(a folder that other programs use stays open but its key does not ) {
+CAF_TEST(a folder that other programs use stays open but its key does not) {
   config.tls.dir = at("etc");
   open("etc");
   CAF_CHECK(modes({"etc"}) == "777 ");

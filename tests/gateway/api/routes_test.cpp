@@ -287,7 +287,7 @@ CAF_TEST(a node is drained with or without a deadline) {
   CAF_CHECK(!ask(make("POST", "/v1/nodes/n1/drain", R"({"deadline":5})")));
 }
 
-CAF_TEST(one node or product is found or not ) {
+CAF_TEST(one node or product is found or not) {
   proto::Reply reply;
   reply.mutable_nodes()->add_nodes()->set_name("n1");
   auto there = answer(make("GET", "/v1/nodes/n1"), reply);

@@ -121,9 +121,8 @@ CAF_TEST(answers that do not end keep nobody from the service) {
 
 CAF_TEST(large answers keep their length) {
   std::string big(5'000'000, 'b');
-  scripted_server up{[&](const raw_request&) {
-    return raw_answer{plain(big), false};
-  }};
+  scripted_server up{
+    [&](const raw_request&) { return raw_answer{plain(big), false}; }};
   start(up.address());
   auto c = client();
   for (auto i = 0; i < 2; ++i) {
@@ -186,9 +185,8 @@ CAF_TEST(an answer that is none is a bad gateway) {
         "HTTP/1.1 101 Switching\r\n\r\n",
         "HTTP/1.1 200 OK\r\nContent-Length: x\r\n\r\n",
         "HTTP/1.1 200 OK\r\nContent-Length: 5\r\nContent-Length: 6\r\n\r\n"}) {
-    scripted_server up{[&](const raw_request&) {
-      return raw_answer{bytes, false};
-    }};
+    scripted_server up{
+      [&](const raw_request&) { return raw_answer{bytes, false}; }};
     start(up.address());
     auto x = client().ask("GET", "/s/svc/");
     CAF_CHECK_EQUAL(x.status, 502);
@@ -226,9 +224,8 @@ CAF_TEST(an offer to speak another HTTP is ignored) {
 
 CAF_TEST(a connection that was closed meanwhile is replaced) {
   // The server closes the connection after each answer without announcing it.
-  scripted_server up{[](const raw_request&) {
-    return raw_answer{plain("x"), true};
-  }};
+  scripted_server up{
+    [](const raw_request&) { return raw_answer{plain("x"), true}; }};
   start(up.address());
   auto c = client();
   for (auto i = 0; i < 20; ++i)

@@ -52,9 +52,7 @@ size_t live_bytes() {
 
 struct fixture : forwarder_fixture {
   fixture()
-    : up([](const raw_request&) {
-        return raw_answer{plain("x"), false};
-      }) {}
+    : up([](const raw_request&) { return raw_answer{plain("x"), false}; }) {}
 
   /// Returns whether an ordinary client is served.
   bool others_are_served() {

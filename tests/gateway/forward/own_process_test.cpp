@@ -56,9 +56,8 @@ CAF_TEST(a process of the own node is asked directly and counted as busy) {
 }
 
 CAF_TEST(a process of another epoch is not asked directly) {
-  scripted_server process{[](const raw_request&) {
-    return raw_answer{plain("process"), false};
-  }};
+  scripted_server process{
+    [](const raw_request&) { return raw_answer{plain("process"), false}; }};
   serve(process, 2);
   CAF_CHECK_EQUAL(client().ask("GET", "/s/svc/").body, "listener");
   CAF_CHECK_EQUAL(what.in_flight->load(), 0u);
@@ -70,9 +69,8 @@ CAF_TEST(an exclusive process is not asked directly after its lease) {
     [&] { return std::chrono::nanoseconds{now}; });
   lease->set(std::chrono::nanoseconds{200});
   what.lease = lease;
-  scripted_server process{[](const raw_request&) {
-    return raw_answer{plain("process"), false};
-  }};
+  scripted_server process{
+    [](const raw_request&) { return raw_answer{plain("process"), false}; }};
   serve(process, 1);
   CAF_CHECK_EQUAL(client().ask("GET", "/s/svc/").body, "process");
   now = 200;
@@ -80,9 +78,8 @@ CAF_TEST(an exclusive process is not asked directly after its lease) {
 }
 
 CAF_TEST(what must not be sent twice goes over a connection of its own) {
-  scripted_server process{[](const raw_request&) {
-    return raw_answer{plain("process"), false};
-  }};
+  scripted_server process{
+    [](const raw_request&) { return raw_answer{plain("process"), false}; }};
   serve(process, 1);
   auto c = client();
   c.ask("GET", "/s/svc/");
@@ -93,9 +90,8 @@ CAF_TEST(what must not be sent twice goes over a connection of its own) {
 }
 
 CAF_TEST(a process that ends with a request counts it no more) {
-  scripted_server process{[](const raw_request&) {
-    return raw_answer{{}, true};
-  }};
+  scripted_server process{
+    [](const raw_request&) { return raw_answer{{}, true}; }};
   serve(process, 1);
   CAF_CHECK_EQUAL(client().ask("POST", "/s/svc/", "x").status, 502);
   await([&] { return what.in_flight->load() == 0; });

@@ -91,7 +91,7 @@ CAF_TEST(only public services exist at the public port) {
     CAF_CHECK(destination_of("admin.test", path, who) == "none");
 }
 
-CAF_TEST(a proxy in front is believed and a visitor is not ) {
+CAF_TEST(a proxy in front is believed and a visitor is not) {
   http::header_list own{{"host", "h:1"},
                         {"x-forwarded-host", "h:1"},
                         {"x-forwarded-proto", "http"},

@@ -18,9 +18,8 @@ using input_state = http::input::state;
 /// sends the responses.
 struct input_fixture : server_fixture {
   input_fixture() {
-    options.plan = [](const http::request&) {
-      return http::body_plan{1'000, 10};
-    };
+    options.plan
+      = [](const http::request&) { return http::body_plan{1'000, 10}; };
   }
 
   /// Returns the head of a PUT request with a body of *length* bytes.

@@ -96,7 +96,7 @@ struct space_fixture : test::change_fixture {
 
 CAF_TEST_FIXTURE_SCOPE(space_plan_tests, space_fixture)
 
-CAF_TEST(results and checkpoints outlast the history but keys do not ) {
+CAF_TEST(results and checkpoints outlast the history but keys do not) {
   auto stored = aut.submit(test::machine::item("key")).id();
   auto failed = aut.submit().id();
   auto bare = aut.submit().id();

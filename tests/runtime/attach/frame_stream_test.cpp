@@ -33,7 +33,7 @@ struct stream_end {
 
 } // namespace
 
-CAF_TEST(frames arrive once and in order although batches do not ) {
+CAF_TEST(frames arrive once and in order although batches do not) {
   for (auto seed : test::seeds(20)) {
     CAF_MESSAGE("seed " << seed);
     std::mt19937 random{seed};

@@ -58,7 +58,7 @@ CAF_TEST(those that were declared down just now count) {
   CAF_CHECK(holds(7, 1));
 }
 
-CAF_TEST(those that were declared down long ago do not ) {
+CAF_TEST(those that were declared down long ago do not) {
   CAF_CHECK(!holds(10, 3));
   aut.declared(3, now);
   now += 3s;

@@ -89,7 +89,7 @@ CAF_TEST(different tasks that fail one after the other close a node) {
   CAF_CHECK(pass(1s) == standing::trial_due);
 }
 
-CAF_TEST(one task that fails again and again does not ) {
+CAF_TEST(one task that fails again and again does not) {
   for (auto i = 0; i < 100; ++i)
     CAF_CHECK(!fail(1));
   CAF_CHECK(judge() == standing::open);

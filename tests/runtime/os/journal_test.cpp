@@ -32,7 +32,7 @@ public:
     CAF_REQUIRE(::pipe(ends) == 0);
     read_end_ = unique_fd{ends[0]};
     ::dup2(unique_fd{ends[1]}.get(), STDERR_FILENO);
-    struct stat x {};
+    struct stat x{};
     ::fstat(STDERR_FILENO, &x);
     auto name = fmt::format("{}:{}", x.st_dev, x.st_ino + off_by);
     ::setenv(log::journal_variable, name.c_str(), 1);

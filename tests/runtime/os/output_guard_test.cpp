@@ -35,7 +35,7 @@ struct fixture {
   }
 
   uint64_t on_disk() const {
-    struct stat x {};
+    struct stat x{};
     ::stat(file.c_str(), &x);
     return static_cast<uint64_t>(x.st_blocks) * 512;
   }

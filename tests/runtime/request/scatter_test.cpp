@@ -285,8 +285,8 @@ CAF_TEST(what is put together is as old as its oldest part) {
   request.set_stale(true);
   request.mutable_get()->add_ids("1.1.1");
   proto::Reply whole;
-  auto parts = scatter(
-    request, [](const task_id&) { return std::optional{0u}; }, whole);
+  auto parts
+    = scatter(request, [](const task_id&) { return std::optional{0u}; }, whole);
   CAF_REQUIRE_EQUAL(parts.size(), 1u);
   CAF_CHECK(parts[0].request.stale());
   proto::Reply answer;

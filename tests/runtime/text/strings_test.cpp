@@ -51,7 +51,7 @@ CAF_TEST(only the given characters are trimmed) {
   CAF_CHECK(trim(" \r\n", ascii_white_space).empty());
 }
 
-CAF_TEST(parts may be empty but words may not ) {
+CAF_TEST(parts may be empty but words may not) {
   using views = std::vector<std::string_view>;
   CAF_CHECK((split(",a,,b,", ',') == views{"", "a", "", "b", ""}));
   CAF_CHECK(split("", ',').size() == 1);

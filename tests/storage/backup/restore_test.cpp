@@ -383,7 +383,7 @@ CAF_TEST(many tasks are restored in several steps) {
   }
 }
 
-CAF_TEST(owners of before a restore are refused and those after it are not ) {
+CAF_TEST(owners of before a restore are refused and those after it are not) {
   auto run = [](machine& x, proto::ServiceCommand what) {
     what.set_name("a");
     proto::Command command;

@@ -112,7 +112,7 @@ CAF_TEST(small messages pass whole and large ones in parts) {
   CAF_CHECK(join_all(aut, parts) == wanted);
 }
 
-CAF_TEST(a message that lacks a part is lost and the next one is not ) {
+CAF_TEST(a message that lacks a part is lost and the next one is not) {
   auto large = encode(some_entries(10'000));
   auto broken = cutter.cut(large);
   broken.erase(broken.begin() + 4);

@@ -134,7 +134,9 @@ CAF_TEST(readers go on while the map grows) {
 }
 
 CAF_TEST(a newer format is refused and left as it is) {
-  { open(7); }
+  {
+    open(7);
+  }
   auto before = bytes(dir / "data.mdb");
   lmdb_options options;
   auto env = lmdb_env::open(dir, options);
@@ -148,8 +150,12 @@ CAF_TEST(a newer format is refused and left as it is) {
 }
 
 CAF_TEST(an older format is opened and keeps its number) {
-  { open(1); }
-  { open(2); }
+  {
+    open(1);
+  }
+  {
+    open(2);
+  }
   lmdb_options options;
   CAF_CHECK(lmdb_env::open(dir, options));
 }

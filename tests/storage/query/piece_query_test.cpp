@@ -33,8 +33,7 @@ struct piece_query_case : test::turns_fixture {
     what.set_piece(name);
     return machine.read([&](auto& view) {
       proto::ListReply out;
-      list_tasks(
-        view, what, {}, [](auto&, auto&) {}, out);
+      list_tasks(view, what, {}, [](auto&, auto&) {}, out);
       std::string ids;
       for (auto& x : out.tasks())
         ids += x.id();

@@ -49,8 +49,7 @@ struct fixture {
                                         : unwrap(parse_task_id(what.after()))};
     return m.read([&](const table_view& view) {
       proto::ListReply out;
-      list_newest_tasks(
-        view, what, after, oldest, [](auto&, auto&) {}, out);
+      list_newest_tasks(view, what, after, oldest, [](auto&, auto&) {}, out);
       CAF_CHECK(out.newest_first());
       what.set_after(out.next());
       what.set_after_ms(out.next_ms());

@@ -48,7 +48,7 @@ CAF_TEST(a log that is too long loses its middle) {
   task_log aut{file, limits};
   for (auto i = 0; i < 9; ++i)
     aut.write(std::string(1'000'000, 'x'));
-  struct stat x {};
+  struct stat x{};
   CAF_REQUIRE_EQUAL(::stat(file.c_str(), &x), 0);
   CAF_CHECK_EQUAL(x.st_size, 9'000'009);
   CAF_CHECK(x.st_blocks * 512 < 5'000'000);

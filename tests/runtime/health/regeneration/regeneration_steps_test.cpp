@@ -369,8 +369,7 @@ CAF_TEST(an instance that nobody measured again is not held to be worn) {
   CAF_CHECK(!x->why().empty());
 }
 
-CAF_TEST(an instance that does not come back is lost
-         and a removed one is not ) {
+CAF_TEST(an instance that does not come back is lost and a removed one is not) {
   row.set_service("web");
   row.set_epoch(7);
   enter(proto::RESTART);
