@@ -55,8 +55,7 @@ struct change_queue {
 
   std::vector<pending_reply> replies;
 
-  /// Until this time, a new lease may still carry the timeouts from before the
-  /// last change.
+  /// Until this time, a new lease may be older than the last change or cancel.
   caf::actor_clock::time_point recent_until;
 
   /// The same for the excludes.

@@ -209,6 +209,9 @@ void task_tracker_state::follow_change(const attempt_key& key,
                        self->clock().now());
     if (x->must_restart)
       orders.add_restart(key);
+    if (x->cancel_requested
+        && book.stopping(key, proto::CANCEL_REQUESTED, self->clock().now()))
+      stop_attempt(x->worker, key, proto::CANCEL_REQUESTED);
   });
   if (!read)
     log::error("{} cannot read a task that was changed: {}", options.group,

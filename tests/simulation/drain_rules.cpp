@@ -67,7 +67,6 @@ void check_waiting_drain(cluster& target, user_record& user) {
   if (launches == 1
       && task(prepared).attempts(0).reason() == proto::NODE_DRAINED)
     cover("case: launch prevented by a drain");
-  cancel(prepared);
 
   worker.kill();
   worker.start();
@@ -82,6 +81,8 @@ void check_waiting_drain(cluster& target, user_record& user) {
 
   target.release(worker);
   await([&] { return !is_asked(); }, "the request outlives the drain");
+  // The released worker gets this task just now, so the cancel races its lease.
+  cancel(prepared);
   cancel(running);
 }
 
