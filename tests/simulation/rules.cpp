@@ -261,10 +261,8 @@ void check_tasks(const ledger& book, const user_record& user,
         check_drop(user, task, x);
         check_failed_files(user, task, x);
       }
-    for (auto& id :
-         user.spec.has_flow() && task.run_if() == proto::ALL_SUCCEEDED
-           ? task.after()
-           : user.spec.after())
+    auto is_job = user.spec.has_flow() && task.run_if() == proto::ALL_SUCCEEDED;
+    for (auto& id : is_job ? task.after() : user.spec.after())
       check_order(book, user, task, id);
   }
 }
