@@ -1,8 +1,8 @@
 # SPDX-FileCopyrightText: 2026 The Coppice contributors
 # SPDX-License-Identifier: BSD-3-Clause
 
-# Each line of tests.tsv has the name of a test, the files that it runs, and the
-# targets that it needs. scripts/test reads it.
+# Each line of tests.tsv has the name of a test, the files that it runs, the targets
+# that it needs, and the files that it covers. scripts/test and .ci/run read it.
 set(COPPICE_TEST_LIST "${PROJECT_BINARY_DIR}/tests.tsv")
 file(WRITE "${COPPICE_TEST_LIST}" "")
 
@@ -21,7 +21,7 @@ set(durations "${CMAKE_CURRENT_LIST_DIR}/../tests/durations.txt")
 file(READ "${durations}" coppice_durations)
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS "${durations}")
 
-# What scripts/test builds: everything that one label needs.
+# Targets that build everything that one label needs.
 foreach(label unit actor cluster process bench fuzz)
   add_custom_target(coppice_${label}_tests)
 endforeach()
@@ -31,9 +31,10 @@ endforeach()
 #   COMMAND  begins with a target, a script in this folder, or another program
 #   FILES    what it runs; by default that script, or the sources of that target
 #   NEEDS    other targets; tests of processes always get the program
+#   COVERS   of a fuzzer: the files, from the root, whose change makes CI run it
 #   TIMEOUT  in seconds; it only catches hangs, since some machines are slow
 function(coppice_add_test name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;FILES;NEEDS")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "TIMEOUT" "COMMAND;COVERS;FILES;NEEDS")
   string(REGEX MATCH "^[a-z]+" label "${name}")
   if(NOT TARGET coppice_${label}_tests)
     message(FATAL_ERROR "The name of the test ${name} must begin with a label, as in process.${name}")
@@ -87,5 +88,6 @@ function(coppice_add_test name)
   endforeach()
   list(JOIN files " " files)
   list(JOIN arg_NEEDS " " targets)
-  file(APPEND "${COPPICE_TEST_LIST}" "${name}\t${files}\t${targets}\n")
+  list(JOIN arg_COVERS " " covered)
+  file(APPEND "${COPPICE_TEST_LIST}" "${name}\t${files}\t${targets}\t${covered}\n")
 endfunction()

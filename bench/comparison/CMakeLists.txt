@@ -17,4 +17,4 @@ coppice_add_test(bench.comparison NEEDS ${programs}
     --work batches secure products shards backlog backlogs requests start chain commands outputs results code pipeline large small tiny failover idle
     edit readonly save get bucket values)
 
-coppice_add_test(bench.published_figures COMMAND pages.py --check)
+coppice_add_test(process.published_figures COMMAND pages.py --check)

@@ -36,6 +36,12 @@ def has_commit(name: str) -> bool:
     return subprocess.run(["git", "cat-file", "-e", name + "^{commit}"], capture_output=True).returncode == 0
 
 
+def default_base() -> str:
+    """Returns the commit that precedes the new work."""
+    script = os.path.join(os.path.dirname(__file__), "../base-commit")
+    return subprocess.run([script], stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
 def since(commit: str) -> dict[str, Change]:
     """Returns the files that differ from a commit, by their present paths."""
     git("rev-parse", "--git-dir")  # Exits outside a clone.

@@ -33,11 +33,12 @@ def is_cpp(path: str) -> bool:
 
 
 def has_code_changes(change: Change) -> bool:
-    """Returns whether code has changed. Ignores comments, and the folders and order of included files."""
-    def code(lines: list[str]) -> tuple[list[str], list[str]]:
+    """Returns whether code has changed. Ignores comments, layout, and the folders and order of included files."""
+    def code(lines: list[str]) -> tuple[list[str], str]:
         includes = sorted(x.rpartition("/")[2] for x in lines if x.startswith('#include "'))
         rest = [x for x in lines if not re.match(r'#include "|\s*(//|$)', x) or "NOLINT" in x]
-        return includes, rest
+        # The formatter also moves the ends of macros' lines, and splits strings.
+        return includes, re.sub(r'\\$|\s', "", "\n".join(rest), flags=re.MULTILINE).replace('""', "")
     return code(change.before) != code(change.after)
 
 

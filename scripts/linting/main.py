@@ -11,32 +11,18 @@ import other_languages
 
 # The last commit before linting was introduced. Code that already existed in it is not checked.
 BASE = "94719fecfdc3932ce7ab10fc2200221b9a7eab6c"
-# A fresh clone cannot tell which commits are new, so --recent checks this many.
-RECENT_COMMITS = 100
-UPSTREAM = "refs/remotes/origin/HEAD"
-
-
-def start_of_changes(base: str, recent: bool) -> str:
-    """Returns the commit after which changes are checked. Those that the upstream branch lacks always are."""
-    has_upstream = changes.has_commit(UPSTREAM)
-    start = "HEAD"
-    if recent or not has_upstream:
-        older = changes.git("rev-list", "--first-parent", f"--skip={RECENT_COMMITS}", "-1", f"{base}..HEAD")
-        start = older.strip() or base
-    return changes.git("merge-base", start, UPSTREAM).strip() if has_upstream else start
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(prog="scripts/lint")
     parser.add_argument("commit", nargs="?", help="checks the files that differ from this commit")
     parser.add_argument("--base", default=BASE, metavar="COMMIT", help="exempts the code that is in this commit")
-    parser.add_argument("--recent", action="store_true", help=f"also checks the last {RECENT_COMMITS} commits")
     parser.add_argument("--full", action="store_true", help="checks all code that is not exempt")
     parser.add_argument("--all", action="store_true", help="the same, and clang-tidy on exempt code")
     parser.add_argument("--alone", action="store_true", help="also compiles each C++ file alone")
     given = parser.parse_args()
     new_code = changes.since(given.base)
-    start = given.base if given.full or given.all else given.commit or start_of_changes(given.base, given.recent)
+    start = given.base if given.full or given.all else given.commit or changes.default_base()
     print("lint: the changes since", changes.git("log", "-1", "--format=%h (%s)", start, "--").strip(), flush=True)
     changed = new_code if start == given.base else changes.since(start)
     files = changes.all_files()

@@ -17,8 +17,9 @@ PLACE = re.compile(r"(.+?)[:(](\d+)[:,]")
 
 SHELLCHECK = ["shellcheck", "--format=gcc", "--external-sources"]
 FLAKE8 = ["flake8", "--max-line-length=120"]
+# The versions in Debian 12 and 13 disagree on which "type: ignore" is needed.
 MYPY = ["mypy", "--strict", "--scripts-are-modules", "--follow-imports=silent", "--cache-dir=build/mypy",
-        "--enable-incomplete-feature=Unpack"]
+        "--enable-incomplete-feature=Unpack", "--no-warn-unused-ignores"]
 ESLINT = [MODULES + "/node_modules/.bin/eslint", "--config", MODULES + "/eslint.config.mjs", "--max-warnings=0"]
 # The package "typescript" is the older one that openapi-typescript needs.
 TSC = [MODULES + "/node_modules/typescript-7/bin/tsc", "--allowJs", "--checkJs", "--noEmit", "--strict",

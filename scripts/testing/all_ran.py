@@ -5,7 +5,7 @@
 
     all_ran.py PRESET
 
-It reads the results of CTest's last run. A file that scripts/soak names need not run.
+It reads the results of CTest's last run. Fuzzers, benchmarks and the files that scripts/soak names need not run.
 """
 
 import json
@@ -14,7 +14,7 @@ import re
 import subprocess
 import sys
 
-from registry import TEST_FILE, tests_of
+from registry import ON_REQUEST, TEST_FILE, tests_of
 from results import results_of
 
 FOLDERS = ["tests", "bench", "examples", "sdk"]
@@ -35,8 +35,9 @@ def test_files() -> set[str]:
 
 def main(preset: str) -> None:
     ran = {x.name for x in results_of(preset)}
-    tests = registered(preset)
-    files = {file for x in tests_of(preset) if x.name in ran for file in x.files}
+    optional = {x.name for x in tests_of(preset) if x.label in ON_REQUEST}
+    tests = registered(preset) - optional
+    files = {file for x in tests_of(preset) if x.name in ran or x.name in optional for file in x.files}
     if missing := sorted(tests - ran) + sorted(test_files() - files):
         sys.exit("\n".join(f"ran nowhere: {x}" for x in missing))
     print(f"all {len(tests)} tests ran")

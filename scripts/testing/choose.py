@@ -42,7 +42,7 @@ def choose(word: str, tests: list[Test], labels: list[str]) -> list[Test]:
         similar = difflib.get_close_matches(word, {name for x in tests for name in names_of(x)}, 1, 0.8)
         sys.exit(f"test: no suite and no folder with tests is called '{word}'"
                  + "".join(f"; did you mean {x}?" for x in similar))
-    if not (found := [x for x in found if not labels or x.name.partition(".")[0] in labels]):
+    if not (found := [x for x in found if not labels or x.label in labels]):
         sys.exit(f"test: '{word}' has no tests with the labels {', '.join(labels)}; leave out --quick and --sanitize")
     return found
 

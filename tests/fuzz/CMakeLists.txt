@@ -25,8 +25,8 @@ function(coppice_add_fuzzer name)
   set(program "${CMAKE_CURRENT_BINARY_DIR}/${name}_fuzzer")
   list(TRANSFORM arg_SOURCES PREPEND "${PROJECT_SOURCE_DIR}/")
   file(GLOB sources RELATIVE "${PROJECT_SOURCE_DIR}" ${arg_SOURCES} ${name}_fuzzer.cpp)
-  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"")
-  list(JOIN sources "\n" includes)
+  list(TRANSFORM sources REPLACE "(.+)" "#include \"\\1\"" OUTPUT_VARIABLE includes)
+  list(JOIN includes "\n" includes)
   file(CONFIGURE OUTPUT "${program}.cpp" CONTENT "${includes}\n")
   add_executable(${name}_fuzzer "${program}.cpp")
   target_link_libraries(${name}_fuzzer PRIVATE coppice::config caf::core)
@@ -39,6 +39,7 @@ function(coppice_add_fuzzer name)
     -rss_limit_mb=1024 -malloc_limit_mb=128 -verbosity=0 -print_funcs=0
     -print_final_stats=1)
   coppice_add_test(fuzz.${name} FILES ${name}_fuzzer.cpp NEEDS ${name}_fuzzer
+    COVERS ${sources} tests/fuzz/seeds/${name} tests/fuzz/CMakeLists.txt
     COMMAND ${run} -seed=1 -runs=${arg_RUNS})
   # Only with `ctest -C soak`.
   add_test(NAME soak.${name} CONFIGURATIONS soak COMMAND ${run} -max_total_time=300)

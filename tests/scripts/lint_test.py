@@ -88,6 +88,7 @@ class LintTest(unittest.TestCase):
         self.write({"a/early.cpp": HALF("early")})
         self.commit("2002-01-01")
         self.commit("2003-01-01")
+        self.git("update-ref", "refs/remotes/origin/HEAD", "base")
         (self.root / "b").mkdir()
         for name in "edited.cpp", "moved.cpp", "old.hpp":
             (self.root / "a" / name).rename(self.root / "b" / name)
@@ -110,6 +111,7 @@ class LintTest(unittest.TestCase):
         self.commit("2002-01-01")
         self.push()
         self.write({"a/late.cpp": HALF("late")})
+        self.commit("2002-01-01")
         self.expect("a/late.cpp")
         self.expect("a/early.cpp", "a/late.cpp", "early", options=["--full"])
 
@@ -118,16 +120,17 @@ class LintTest(unittest.TestCase):
         self.commit("2002-01-01")
         self.write({"late": UNQUOTED})
         self.commit("2003-01-01")
-        for _ in range(99):
-            self.git("commit", "--allow-empty", "--message", "Nothing")
         self.expect("late")  # There is no upstream branch.
         self.git("update-ref", "refs/remotes/origin/HEAD", "base")
         self.expect("early", "late")
-        self.expect("early", "late", options=["--recent"])
         self.expect(options=["HEAD"])
         self.push()
+        self.expect("late")
+
+    def test_a_new_layout_does_not_make_old_code_new(self):
+        header = self.root / "a/old.hpp"
+        header.write_text(header.read_text().replace("{ ", "{\n  "))
         self.expect()
-        self.expect("late", options=["--recent"])
 
     def test_types_are_still_checked_after_a_file_has_passed(self):
         self.write({"one.py": "def f() -> None:\n    pass\n", "caller.py": "import one\none.f()\n"})
@@ -171,8 +174,5 @@ class LintTest(unittest.TestCase):
 if __name__ == "__main__":
     if not MODULES.exists():
         print("SKIPPED: scripts/browser-modules has not run")
-        sys.exit(77)
-    if subprocess.check_output([ROOT / "scripts/debian-release"], text=True) != "12\n":
-        print("SKIPPED: scripts/lint needs the tools of Debian 12")
         sys.exit(77)
     unittest.main()

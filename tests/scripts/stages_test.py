@@ -19,8 +19,8 @@ echo "output of $call"
 ! echo "$call" | grep -qE -e "$FAIL"
 """
 STUBS = ["scripts/install/dependencies", "scripts/browser-modules", "scripts/install/prometheus",
-         "scripts/check-format", "scripts/check-layers", "scripts/lint", "scripts/testing/build",
-         "scripts/testing/all_ran.py", "tests/proto/check_released.py", "suite"]
+         "scripts/check-format", "scripts/check-layers", "scripts/check-loops", "scripts/lint",
+         "scripts/testing/build", "scripts/testing/all_ran.py", "tests/proto/check_released.py", "suite"]
 PASSED = "100% tests passed out of {}".format
 HALF_PASSED = "50% tests passed, 1 tests failed out of 2"
 
@@ -31,16 +31,34 @@ class Stages(unittest.TestCase):
     def setUp(self):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(ROOT / "scripts/testing", self.folder / "scripts/testing")
-        for name in ".ci/run", "scripts/test", "CMakePresets.json":
+        for name in ".ci/run", "scripts/test", "scripts/base-commit", "CMakePresets.json":
             self.write(name, (ROOT / name).read_text())
         for name in STUBS:
             self.write(name, STUB)
         self.write("scripts/debian-release", "#!/bin/sh\necho 12")
-        names = ["unit.a", "process.b"]
+        self.register({"unit.a": "tests/runtime/a\t\t", "process.b": "tests/process/b\t\t"})
+        self.write(".gitignore", "/build\n/calls\n__pycache__\n")
+        self.git("init")
+        self.commit("config/parser.cpp", '#include "runtime/text.hpp"\n')
+        self.git("update-ref", "refs/remotes/origin/HEAD", "HEAD")
+        self.base = self.git("rev-parse", "HEAD")
+        self.commit("runtime/lease.cpp")
+
+    def register(self, tests):
         for preset in "test", "ci":
-            self.write(f"build/{preset}/tests.tsv", "".join(f"{x}\ttests/{x}\t\n" for x in names))
-            self.write(f"build/{preset}/CTestTestfile.cmake",
-                       "".join(f"add_test({x} {self.folder}/suite {preset} {x})\n" for x in names))
+            self.write(f"build/{preset}/tests.tsv", "".join(f"{x}\t{rest}\n" for x, rest in tests.items()))
+            self.write(f"build/{preset}/CTestTestfile.cmake", "".join(
+                f"add_test({x} {self.folder}/suite {preset} {x})\n"
+                f"set_tests_properties({x} PROPERTIES LABELS {x.split('.')[0]})\n" for x in tests))
+
+    def git(self, *words):
+        return subprocess.run(["git", "-c", "user.name=test", "-c", "user.email=test@localhost", *words],
+                              cwd=self.folder, check=True, capture_output=True, text=True).stdout.strip()
+
+    def commit(self, name, text=""):
+        self.write(name, text)
+        self.git("add", "--all")
+        self.git("commit", "--message", name)
 
     def write(self, name, text):
         path = self.folder / name
@@ -67,8 +85,27 @@ class Stages(unittest.TestCase):
 
     def test_ci_adds_checks_and_sanitizers(self):
         self.assertEqual(self.run_script("nothing", ".ci/run"), (0, [PASSED(2), PASSED(1)]))
-        self.assertEqual(self.calls("suite ci", "lint", "check"),
-                         ["check-format ", "check-layers ", "check_released.py ", "lint --recent", "suite ci unit.a"])
+        self.assertEqual(self.calls("suite ci", "lint", "check"), [
+            "check-format ", "check-layers ", "check-loops ", "check_released.py ", f"lint {self.base}",
+            "suite ci unit.a"])
+
+    def test_ci_adds_only_the_tests_that_cover_a_change(self):
+        self.register({"unit.a": "tests/runtime/a\t\t", "unit.c": "tests/config/c\t\t",
+                       "fuzz.f": "tests/fuzz/f\t\tconfig/parser.cpp", "bench.g": "bench/g\t\t"})
+        for changed, added in {
+            "docs/page.md": [],
+            "config/parser.cpp": ["ci unit.c", "test fuzz.f"],
+            "runtime/text.hpp": ["ci unit.a", "test fuzz.f"],
+            "bench/support/load.py": ["test bench.g"],
+            "cmake/Rules.cmake": ["ci unit.a", "ci unit.c", "test bench.g", "test fuzz.f"],
+        }.items():
+            self.write("calls", "")
+            self.commit(changed, '#include "runtime/text.hpp"\n// More.\n')
+            self.assertEqual(self.run_script("nothing", ".ci/run", "HEAD~")[0], 0, self.output)
+            self.assertEqual(self.calls("suite"), [f"suite {x}" for x in (*added, "test unit.a", "test unit.c")])
+
+    def test_a_base_that_is_no_commit_is_refused(self):
+        self.assertEqual(self.run_script("nothing", ".ci/run", "mian"), (2, []))
 
     def test_all_failures_are_repeated_and_named_before_the_counts(self):
         self.assertEqual(self.run_script("^check-format|process.b|^lint|^all_ran", ".ci/run"), (1, [

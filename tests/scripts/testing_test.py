@@ -87,6 +87,11 @@ class Project(unittest.TestCase):
         self.configure("add_test(NAME bare COMMAND true)\nset_tests_properties(unit.wire_test PROPERTIES DISABLED ON)")
         self.assertEqual(self.tests_not_run(), ["bare", "unit.wire_test", "tests/core_net/wire_test.cpp"])
 
+    def test_fuzzers_and_benchmarks_need_not_run(self):
+        self.write("tests/fuzz/json_fuzzer.cpp")
+        self.configure("coppice_add_test(fuzz.json FILES tests/fuzz/json_fuzzer.cpp COMMAND true)")
+        self.assertEqual(self.tests_not_run(), [])
+
     def test_a_file_that_nothing_runs_is_found(self):
         for name in "tests/new/page_test.mjs", "tests/process/long_trial.py", "tests/process/longer_trial.py":
             self.write(name)

@@ -94,7 +94,7 @@ def try_debian_13(folder, packages):
     clean.add_build_tools()
     subprocess.run(["git", "clone", "-q", ROOT, clean.folder / "coppice"], check=True)
     clean.share(ROOT / "build/ccache-debian-13", "root/.cache/ccache")
-    for script in "demo", "demo-regeneration", "package":
+    for script in "demo", "demo-regeneration", "package", "install/dependencies", "check-format", "lint":
         clean.run(f"/coppice/scripts/{script}")
         print(f"scripts/{script} passes.")
     built = clean.folder / "coppice/build/packages"
