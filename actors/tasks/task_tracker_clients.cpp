@@ -311,7 +311,8 @@ void task_tracker_state::stop_cancelled(const task_id& id,
   if (said.state() != proto::LEASED)
     return;
   // JOB_SCHEDULER may not have passed on the lease yet.
-  changes.recent_until = self->clock().now() + options.lease;
+  if (!said.stopping().empty() || !book.find({id, said.attempt()}))
+    changes.recent_until = self->clock().now() + options.lease;
   std::vector<attempt_key> keys;
   if (said.stopping().empty())
     keys.push_back({id, said.attempt()});

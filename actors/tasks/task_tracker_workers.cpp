@@ -88,15 +88,11 @@ caf::result<proto::ReportAck> task_tracker_state::on_report(proto::Report& x) {
     unconfirmed.note_backlog(x.node(), now);
   for (auto& report : *x.mutable_attempts()) {
     auto key = to_attempt_key(report.ref());
-    auto* held = book.find(key);
-    if (!held || held->ended) {
+    if (auto* held = book.find(key); !held || held->ended) {
       if (!held || must_stop_before_verdict(*store, key.task))
         stop_attempt({x.node(), x.incarnation()}, key, proto::LEASE_EXPIRED);
       continue;
     }
-    // The first order may have reached the worker before the assignment.
-    if (held->stopping && held->started_ms == 0 && report.started_ms() > 0)
-      stop_attempt(held->worker, key, *held->stopping);
     book.started(key, report.started_ms(), now);
     // Both dates are the worker's, so the clocks of the machines may differ.
     if (report.started_ms() > 0)

@@ -378,16 +378,6 @@ CAF_TEST(what was cancelled meanwhile is told with the welcome) {
   CAF_CHECK_EQUAL(worker->welcome.missing_size(), 0);
 }
 
-CAF_TEST(a stop order is repeated for an attempt that starts after it) {
-  auto worker = leased();
-  cancel(id);
-  CAF_REQUIRE_EQUAL(worker->stops.size(), 1u);
-  alive(worker, worker->got);
-  alive(worker, worker->got);
-  CAF_REQUIRE_EQUAL(worker->stops.size(), 2u);
-  CAF_CHECK_EQUAL(worker->stops[1].reason(), proto::CANCEL_REQUESTED);
-}
-
 // -- clocks -------------------------------------------------------------------
 
 CAF_TEST(leases live as long as their node reports) {
