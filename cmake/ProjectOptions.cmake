@@ -22,6 +22,9 @@ set(unity $<BOOL:$<TARGET_PROPERTY:UNITY_BUILD>>)
 target_compile_options(coppice_options INTERFACE
   $<IF:${unity},$<$<CXX_COMPILER_ID:GNU>:-Wshadow=local>,-Wshadow>
   $<$<AND:${unity},$<COMPILE_LANG_AND_ID:CXX,GNU>>:-Wno-subobject-linkage>)
+# These raise false alarms that come and go with the other files of a batch.
+target_compile_options(coppice_options INTERFACE
+  "$<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized;-Wno-error=free-nonheap-object>")
 target_compile_definitions(coppice_options INTERFACE
   $<$<NOT:$<CONFIG:Release,None>>:_GLIBCXX_ASSERTIONS>)
 # A GCC that was built for an old glibc, as that of conda-forge, times waits by

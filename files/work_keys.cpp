@@ -137,9 +137,7 @@ private:
   /// Returns how many earlier pieces have the same name or, if they have no
   /// names, the same item.
   result<uint32_t> repetition_of(const file_access& how, uint32_t number) {
-    if (repetitions_ && !*repetitions_ && may_pass(repetitions_->error()))
-      repetitions_.reset();
-    if (!repetitions_)
+    if (!repetitions_ || (!*repetitions_ && may_pass(repetitions_->error())))
       repetitions_ = count_repetitions(how);
     if (!*repetitions_)
       return repetitions_->error();
