@@ -20,10 +20,13 @@ TESTED_IN = {
     **{x: [x] for x in (*LAYERS, "cluster", "simulation", "examples")},
     "storage": ["storage", "cluster"],
     "actors": ["actors", "simulation"],
+    "sdk": ["examples"],
     "support": ["."],
 }
 # These decide how every test is compiled.
-BUILD_RULES = ("cmake", "CMakePresets.json")
+BUILD_RULES = {"cmake", "CMakePresets.json"}
+# The code that benchmarks share, also with the tests of processes.
+BENCH_SUPPORT = {"bench", "tests/process/harness", "tests/process/support"}
 OWN_INCLUDE = re.compile(r'^#include "(.+)"', re.MULTILINE)
 
 
@@ -45,10 +48,10 @@ def sanitized(changed: list[pathlib.Path]) -> set[str]:
 def inputs_of(test: Test) -> set[str]:
     """Returns the test's files and folders, and the headers that these files include directly."""
     own = {*test.files, *test.covers}
-    headers = {x for path in own if path.endswith(".cpp") for x in OWN_INCLUDE.findall(pathlib.Path(path).read_text())}
-    # The benchmarks share much code, also with the tests of processes.
-    shared = {"bench", "tests/process/support"} if test.label == "bench" else set()
-    return own | {x.replace(".pb.h", ".proto") for x in headers} | shared
+    if test.label == "bench":
+        own |= {*BENCH_SUPPORT, *map(str, pathlib.Path("bench").rglob("*.[ch]pp"))}
+    headers = {x for path in own if path.endswith("pp") for x in OWN_INCLUDE.findall(pathlib.Path(path).read_text())}
+    return own | {x.replace(".pb.h", ".proto") for x in headers}
 
 
 def optional(changed: list[pathlib.Path]) -> set[str]:
