@@ -151,6 +151,18 @@ struct fixture : stored_data {
     CAF_CHECK(prints({"task", "once", "--json"}, R"("tries":1,)"));
     CAF_CHECK_EQUAL(node.stop(), 0);
   }
+
+  /// One task has an output, and the next waits with an input. The node was
+  /// killed after the submit of a third.
+  void check_format_30(source from) {
+    open("30", 1'799'565'300, from);
+    check_tasks(2);
+    CAF_CHECK(output_of("first", "out") == "one\n");
+    CAF_CHECK(succeeds({"watch", "later"}));
+    CAF_CHECK(output_of("later", "sorted") == "fig\npear\n");
+    CAF_CHECK(succeeds({"watch", "last"}) != is_restored);
+    CAF_CHECK_EQUAL(node.stop(), 0);
+  }
 };
 
 } // namespace
@@ -226,6 +238,14 @@ CAF_TEST(a data folder of format 29 opens whole) {
 
 CAF_TEST(a backup of format 29 opens whole) {
   check_format_29(source::backup);
+}
+
+CAF_TEST(a data folder of format 30 opens whole) {
+  check_format_30(source::folder);
+}
+
+CAF_TEST(a backup of format 30 opens whole) {
+  check_format_30(source::backup);
 }
 
 CAF_TEST_FIXTURE_SCOPE_END()
