@@ -111,7 +111,7 @@ class VersionTest(unittest.TestCase):
         self.assertNotRegex(dynamic, r"rpath: (\[|.*:)[^/]")
         loader = re.search(r"interpreter: (.*)]", output("readelf", "--segments", BINARY))[1]
         loaded = re.search(r"libstdc\+\+\S* => (\S+)", output(loader, "--inhibit-cache", "--list", BINARY))[1]
-        self.assertTrue(os.path.samefile(loaded, output("g++", "-print-file-name=libstdc++.so.6").strip()), loaded)
+        self.assertTrue(os.path.samefile(loaded, output("g++", "-print-file-name=libstdc++.so").strip()), loaded)
 
     def test_timed_waits_do_not_depend_on_the_date(self):
         calls = output("nm", "--dynamic", "--undefined-only", BINARY)
