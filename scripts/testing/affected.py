@@ -61,4 +61,7 @@ def optional(changed: list[pathlib.Path]) -> set[str]:
 
 
 if __name__ == "__main__":
-    print(*sorted({"sanitized": sanitized, "optional": optional}[sys.argv[1]](changed_since(sys.argv[2]))))
+    choosers = {"sanitized": sanitized, "optional": optional}
+    if len(sys.argv) != 3 or sys.argv[1] not in choosers:
+        sys.exit(__doc__)
+    print(*sorted(choosers[sys.argv[1]](changed_since(sys.argv[2]))))
