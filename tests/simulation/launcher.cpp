@@ -16,6 +16,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <format>
 
 namespace coppice::sim {
 
@@ -161,7 +162,7 @@ void launcher::check_overlap(const program& added) const {
     require(x.attempt != next.attempt
               && (x.ended_at != never || may_be_abandoned),
             31, added.user().number,
-            fmt::format("process {} starts beside process {}, or repeats it",
+            std::format("process {} starts beside process {}, or repeats it",
                         next.number, x.number));
   }
 }

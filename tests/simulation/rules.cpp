@@ -10,6 +10,8 @@
 #include "tests/simulation/program.hpp"
 #include "tests/simulation/trace.hpp"
 
+#include <format>
+
 namespace coppice::sim {
 
 namespace {
@@ -152,7 +154,7 @@ void check_failed_files(const user_record& user, const proto::Task& task,
     return;
   for (auto& y : task.attempts()) {
     require(y.continues() != x.attempt, 33, user.number,
-            fmt::format("attempt {} has taken over the files of process {}",
+            std::format("attempt {} has taken over the files of process {}",
                         y.number(), x.number));
     if (y.number() == x.attempt + 1 && y.node() == x.node
         && task.spec().exec().files().resume_size() > 0)
