@@ -12,8 +12,8 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <iterator>
 #include <string>
+#include <string_view>
 #include <utility>
 
 namespace coppice {
@@ -134,16 +134,14 @@ void terminate_group_once(command_record& x, pid_t group) {
   send_stop_signal(x, -group);
 }
 
-/// Returns whether *pid* starts MPI processes for an mpirun on any node.
-bool is_mpi_daemon(pid_t pid) {
-  auto name = process_name(pid);
-  return name == "orted" || name == "prted" || name.starts_with("hydra_");
+bool is_mpirun(std::string_view name) {
+  return name.starts_with("mpirun") || name.starts_with("mpiexec")
+         || name == "orterun" || name == "prterun";
 }
 
-bool is_mpi_launcher(pid_t pid) {
-  auto name = process_name(pid);
-  return name.starts_with("mpirun") || name.starts_with("mpiexec")
-         || name == "orterun" || name == "prterun" || is_mpi_daemon(pid);
+/// Returns whether the program starts MPI processes for an mpirun on any node.
+bool is_mpi_daemon(std::string_view name) {
+  return name == "orted" || name == "prted" || name.starts_with("hydra_");
 }
 
 bool is_mpi_process(pid_t pid) {
@@ -163,11 +161,17 @@ void terminate_around_mpi(command_record& x, std::vector<pid_t> roots) {
   roots.push_back(x.pid());
   auto all = with_descendants(std::move(roots));
   std::vector<pid_t> launchers;
-  std::ranges::copy_if(all, std::back_inserter(launchers), is_mpi_launcher);
+  auto has_mpirun = false;
+  for (auto pid : all) {
+    // Read once: a launcher's child has its name only until it execs or exits.
+    auto name = process_name(pid);
+    has_mpirun |= is_mpirun(name);
+    if (is_mpirun(name) || is_mpi_daemon(name))
+      launchers.push_back(pid);
+  }
   auto spared = with_descendants(launchers);
   if (launchers.empty()
-      || !(std::ranges::any_of(spared, is_mpi_process)
-           || std::ranges::all_of(launchers, is_mpi_daemon)))
+      || (has_mpirun && std::ranges::none_of(spared, is_mpi_process)))
     return;
   // A script around mpirun comes first, or it might go on when mpirun ends.
   for (auto pid : all)

@@ -180,6 +180,27 @@ CAF_TEST(MPI processes get the stop signal in place of their launcher) {
   }
 }
 
+CAF_TEST(an MPI daemon is spared while its children come and go) {
+  std::filesystem::create_symlink("/bin/sh", path("prted"));
+  // Each subshell has the daemon's name for its short life.
+  std::ofstream{path("daemon")} << "trap 'echo result signalled >&3' TERM\n"
+                                   "for i in 1 2 3 4; do\n"
+                                   "  until [ -e stopped ]; do (:); done &\n"
+                                   "done\n"
+                                   "echo message ready >&3; wait\n";
+  for (uint64_t id = 1; id <= 50; ++id) {
+    std::filesystem::remove(path("stopped"));
+    auto x
+      = shell(id, "trap 'echo >stopped; exit' TERM; ./prted daemon & wait");
+    x.set_working_folder(folder.path());
+    start(x);
+    started();
+    message();
+    stop(id, 60'000);
+    CAF_CHECK_EQUAL(exited().result(), "");
+  }
+}
+
 CAF_TEST(a stop uses the signal of the command and shows in its end) {
   proto::LaunchRequest request;
   request.mutable_stop()->set_reason(proto::NODE_DRAINED);
