@@ -27,22 +27,21 @@ def saved(x, client):
     return set(profile["managers"]), set(profile["urls"])
 
 
-def voters(x):
-    rows = map(json.loads, x.ask("managers", "--json").splitlines())
-    return {row["member"] for row in rows if row.get("role") in ("VOTER", "LEADER")}
+def has_three_voters(x, group):
+    rows = map(json.loads, x.ask("managers", "--json", "--group", group).splitlines())
+    return [row.get("role") in ("VOTER", "LEADER") and row.get("connected") for row in rows] == [True] * 3
 
 
 def replace_first(x):
-    """Returns the new machine of manager a, once it votes."""
+    """Returns the new machine of manager a, once it votes in both groups."""
     x.first.kill()
     others = [x.nodes[name] for name in "bc"]
     managers = ",".join([f"a={HOST}:7403", *(f"{y.name}={y.address}" for y in others)])
     new = x.add("new", {"node.id": "a", "cluster.managers": managers, **gateway(8003)})
     word = x.ask("tls", "invite", "manager", "a", "-c", others[0].address).strip()
     x.ask("tls", "join", others[0].address, word, "--config", new.conf)
-    before = voters(x)
     new.start()
-    eventually(lambda: voters(x) - before, "the new machine votes")
+    eventually(lambda: has_three_voters(x, "cluster") and has_three_voters(x, "shard-0"), "the new machine votes")
     eventually(lambda: x.rows("nodes").get("a", {}).get("address") == new.address, "the new machine registers")
     return new
 
